@@ -80,6 +80,8 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key_sum con
 	$(patsubst %,cells/postgres/rpc/%.c,generated limits)
 # These put statements together or in order, which takes far less time than running them.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,links net_order sql) cells/postgres/rpc/log.c
+# It waits for the change log of a database.
+SMALL_SOURCES += core/tables/table-server/driver/written.c
 # These bind a table once, or run once for a page of a scan or for a wait.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,scan turn view) \
 	$(patsubst %,cells/postgres/%.c,rpc/scan rpc/skew rpc/trip sql/statement)
@@ -123,6 +125,21 @@ QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES)))
 ifeq ($(SAN),)
 $(SMALL_OBJECTS): private LEVEL := -Os
 $(QUICK_OBJECTS): private LEVEL := -Og
+LEVELS := $(sort $(SMALL_OBJECTS:$(O)/obj/%=%-Os) $(QUICK_OBJECTS:$(O)/obj/%=%-Og))
+endif
+
+# ---- An object is built again when its level changes ----
+
+LEVELS_BUILT := $(file <$(O)/obj/levels)
+LEVELS_CHANGED := $(filter-out $(LEVELS_BUILT),$(LEVELS)) $(filter-out $(LEVELS),$(LEVELS_BUILT))
+STALE_OBJECTS := $(sort $(addsuffix .o,$(basename $(LEVELS_CHANGED))))
+ifneq ($(STALE_OBJECTS),)
+# They are removed, since this goal may not need them all.
+$(O)/obj/levels: FORCE
+	@mkdir -p $(@D)
+	@cd $(@D) && rm -f $(STALE_OBJECTS)
+	@echo $(LEVELS) >$@
+$(STALE_OBJECTS:%=$(O)/obj/%): FORCE | $(O)/obj/levels
 endif
 
 # ---- A precompiled header for each level ----

@@ -71,6 +71,52 @@ adopted_check() {
 	adopted_check
 }
 
+@test "a later write of the row hides no INSERT from that check" {
+	sqlite_use "$tables"
+	cat >shop.c <<-'END'
+		#include <stdlib.h>
+		struct [[sqlite::table]] late { [[sqlite::key]] int64_t id; bool has_a; int64_t a; bool has_b; int64_t b; };
+		[[sqlite::exec("INSERT INTO late VALUES (6, 2, 200)")]] int add(struct cell_call *call);
+		[[sqlite::exec("UPDATE late SET b = 1 WHERE id = 6")]] int change(struct cell_call *call);
+		static int run(struct cell_call *call, void *userdata) {
+			struct late row = { .id = 6 };
+			int err = add(call);
+			if (err) return err;
+			switch (atoi(userdata)) {
+			case 1: return late_put(call, &row) ?: late_put(call, &row);
+			case 2: return late_get(call, 6, &row) ?: late_update(call, &row);
+			case 3: return late_delete(call, 6) ?: late_insert(call, &row);
+			default: return change(call);
+			}
+		}
+		int main(int, char **argv) { struct cell_call *call = cell_open("shop");
+			return cell_exit(call, cell_atomically(call, run, argv[1])); }
+	END
+	cellc --start $flags -o shop shop.c $libs
+	for write in 1 2 3 4; do
+		run ! ./shop $write
+		[[ $output == *'column 1 of late is a'* ]]
+	done
+}
+
+@test "a program that started before its file was adopted gets that check" {
+	sqlite_use "$tables"
+	cat >shop.c <<-'END'
+		#include <stdlib.h>
+		#include "tables.h"
+		[[sqlite::exec("INSERT INTO item VALUES (1, 2, 3)")]] int add(struct cell_call *call);
+		int main(int, char **argv) { struct cell_call *call = cell_open("shop");
+			if (add(call) == 0 || system(argv[1]) != 0) return 2;
+			return cell_exit(call, add(call)); }
+	END
+	cellc --start $flags -o shop shop.c $libs
+	rm -r "${file%/*}"
+	engine_crash_cell
+	sqlite3 server.db 'CREATE TABLE item (id bigint PRIMARY KEY, b bigint, a bigint)'
+	run ! ./shop 'cell sqlite adopt shop server.db'
+	[[ $output == *'column 2 of item is b'* ]]
+}
+
 @test "a star of SQLite gives no columns by a wrong place" {
 	sqlite_use "$tables"
 	refused 'INSERT INTO item (a, id, b) SELECT * FROM late' 'write the columns in place of *'
@@ -158,6 +204,37 @@ returning() {
 	returning exec "$update id + 1"
 }
 
+# unnoted: the program becomes what 53d92b58 has built. Its queries have no notes.
+unnoted() {
+	cp shop noted
+	LC_ALL=C sed -i -E 's|/\* exec:[iucd]kid \*/|               |; s|\(nmax = 0\)|(xmax = 0)|' shop
+	run ! cmp -s shop noted
+}
+
+@test "the RETURNING of an earlier build is checked when it runs" {
+	postgres_use "CREATE TABLE kid (id bigint PRIMARY KEY, nmax bigint NOT NULL); INSERT INTO kid VALUES (1, 10), (2, 20);
+		CREATE FUNCTION amount() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT 1::bigint'"
+	local statement number=0
+	for statement in 'UPDATE kid SET nmax = 0 WHERE id = 1' 'INSERT INTO kid VALUES (3, 5)' 'DELETE FROM kid WHERE id = 2'; do
+		returning exec "$statement RETURNING amount()"
+		unnoted
+		mv shop "shop$((++number))"
+	done
+	[ "$(./shop1)" = 1 ]
+	plain "CREATE OR REPLACE FUNCTION amount() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(nmax) FROM kid'"
+	for number in 1 2; do
+		run ! "./shop$number"
+		[[ $output == *'RETURNING reads kid, which the statement may change'* ]]
+	done
+	[ "$(./shop3)" = 20 ]
+
+	returning exec 'INSERT INTO kid VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET nmax = 5 RETURNING (nmax = 0)::int::bigint'
+	unnoted
+	run ! ./shop
+	[[ $output == *"'xmax' is a system column"*postgres::query* ]]
+	[ "$(plain 'SELECT * FROM kid')" = '1|0' ]
+}
+
 @test "RETURNING has no system column of a write" {
 	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n bigint); INSERT INTO item VALUES (1, 1)'
 	local statement='INSERT INTO item VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING (xmax = 0)::int::bigint'
@@ -202,6 +279,28 @@ returning() {
 		both fail | INSERT INTO item VALUES (5, 7, 0), (6, 1, 0)
 	END
 	compare
+}
+
+child_check() {
+	echo 'struct [[db::table]] item { [[db::key]] int64_t id; bool has_up; [[db::ref("item")]] int64_t up; };' >tables.h
+	build <<-END
+		2 | INSERT INTO item VALUES (1, 2), (2, NULL)
+		2 | INSERT INTO item VALUES (3, 4), (1, 3), (4, 3) ON CONFLICT DO NOTHING
+		2 | INSERT INTO item VALUES (1, 5), (5, NULL) ON CONFLICT (id) DO UPDATE SET up = excluded.up
+		that row must exist | INSERT INTO item VALUES (6, 8), (7, NULL)
+	END
+	counts
+}
+
+@test "a child may come before its parent in a table that Cell made in SQLite" {
+	engine_choose sqlite
+	engine_start
+	child_check
+}
+
+@test "a child may come before its parent in an adopted table of SQLite" {
+	sqlite_use 'CREATE TABLE item (id bigint PRIMARY KEY, up bigint REFERENCES item)'
+	child_check
 }
 
 @test "an exclusion constraint and a rule name the way out" {
