@@ -1,6 +1,7 @@
 #include "cmd_table_live.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/table/visible.h>
 
 #define ASK_MS 60000
 
@@ -59,7 +60,8 @@ int live_count(const struct live *live, const char *where, uint64_t *ret_n)
 					     .name = live->schema->told->name };
 	const struct table_scan_request scan = { .table = &ref, .where = where };
 	struct table_counted counted;
-	int err = table_tables_count(live_call(live), &scan, &counted);
+	int err = table_check_visible(live_call(live), &ref)
+			  ?: table_tables_count(live_call(live), &scan, &counted);
 
 	if (!err)
 		*ret_n = counted.n;

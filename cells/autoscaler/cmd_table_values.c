@@ -4,6 +4,7 @@
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/visible.h>
 
 /* Looks for one kind of value that an older version cannot read. */
 struct search {
@@ -82,10 +83,13 @@ static int search_scan(const struct live *live, struct search *search)
 	const struct table_table_ref ref = { .store = live->schema->told->store,
 					     .name = live->schema->told->name };
 	const struct table_scan_request scan = { .table = &ref, .where = "" };
-	struct table_tables_scan_cursor cursor = table_tables_scan(live_call(live), &scan);
+	struct table_tables_scan_cursor cursor;
 	const struct table_rows *items;
-	int err = 0, end;
+	int err = table_check_visible(live_call(live), &ref), end;
 
+	if (err)
+		return err;
+	cursor = table_tables_scan(live_call(live), &scan);
 	while (!err && (items = table_tables_scan_next(&cursor)))
 		for (size_t i = 0; !err && i < items->n_rows; i++)
 			err = search_row(live, search, items->rows[i]);
