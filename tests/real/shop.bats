@@ -44,7 +44,7 @@ sql() { cell db sql --csv --store shop "$1" | tr -d '\r' | sed 1d | xargs; }
 entries() { cell audit list --action "$1" --outcome ok --json | jq '.entries | length'; }
 events() { cell analytics --json | jq "[.counts[] | select(.event == \"$1\").count] | add"; }
 has_receipt() { [[ $(cell mail show) == *"Hello $NAME,"*€59.40*'2 × Spring sencha'*"$ADDRESS"* ]]; }
-holds_address() { grep -rlF -D skip -e 'Quince Lane' -e ada@example.org "$@"; }
+holds_address() { grep -rlF -D skip -e 'Quince Lane' -e ada@quince.example "$@"; }
 
 # csv_keeps_text: a field of the input has the address, and no field is a formula
 csv_keeps_text() {
@@ -83,8 +83,8 @@ ada_buys() {
 
 ada_leaves() {
 	browse "$1" leave
-	jq -e '[$ENV.NAME, $ENV.ADDRESS, "ada@example.org"] - [.. | strings] == []' my-data.json
-	run -3 cell auth users ada@example.org
+	jq -e '[$ENV.NAME, $ENV.ADDRESS, "ada@quince.example"] - [.. | strings] == []' my-data.json
+	run -3 cell auth users ada@quince.example
 	run ! has_receipt
 	{ cell security export "$subject"; cell audit export --csv; cell db scan shop/purchase --json; } >held
 	run -1 holds_address held

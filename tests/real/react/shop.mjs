@@ -26,7 +26,7 @@ async function buy() {
   await page.getByLabel("Search").fill("teapto");
   await goods(1);
   await press("Add");
-  await signUp(page, NAME, "ada@example.org");
+  await signUp(page, NAME, "ada@quince.example");
   await goods(8);
   for (const name of ["Spring sencha", "Spring sencha", "Linden honey"])
     await page.getByRole("article", { name }).getByRole("button").click();
@@ -60,7 +60,7 @@ async function buy() {
 
 async function leave() {
   await page.getByRole("link", { name: "Log in" }).click();
-  await page.fill("[name=email]", "ada@example.org");
+  await page.fill("[name=email]", "ada@quince.example");
   await page.fill("[name=password]", PASSWORD);
   await page.getByRole("button").click();
   await page.getByText("My account").click();
