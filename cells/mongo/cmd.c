@@ -4,8 +4,8 @@
 #include <string.h>
 
 static const struct opts_argument arguments[] = {
-	{ "ACTION", .choices = "status|pull|rotate-key", .is_optional = true,
-	  .help = "status (if left out); pull: structs for existing collections; rotate-key: a new key for encrypted columns" },
+	{ "ACTION", .choices = "status|pull|rotate-key|add-keys", .is_optional = true,
+	  .help = "status (if left out); pull: structs for existing collections; rotate-key: a new key for encrypted columns; add-keys FILE: add the keys of another node" },
 	{ "COLLECTION", .is_optional = true, .repeats = true,
 	  .help = "for pull; all collections if left out" },
 	{ 0 },
@@ -15,6 +15,7 @@ static const struct opts_example examples[] = {
 	{ "cell mongo", "show the server and the collections" },
 	{ "cell mongo pull users", "write a struct that views the collection users" },
 	{ "cell mongo rotate-key", "seal all encrypted columns with a new key" },
+	{ "cell mongo add-keys web1.keys", "also decrypt what the node web1 has written" },
 	{ 0 },
 };
 
@@ -40,6 +41,8 @@ int main(int argc, char **argv)
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "pull") == 0)
 		return command_end(&command, driver_command_pull(&command, "mongo", 1));
+	if (action && strcmp(action, "add-keys") == 0)
+		return command_end(&command, driver_command_add_keys(&command, "mongo"));
 	if (command_arg(&command, 1))
 		return command_end(&command,
 				   command_usage(&command, "only pull takes collections"));

@@ -7,8 +7,8 @@
 #include <string.h>
 
 static const struct opts_argument arguments[] = {
-	{ "ACTION", .choices = "status|pull|rotate-key", .is_optional = true,
-	  .help = "status (if left out); pull: structs for existing tables; rotate-key: a new key for encrypted columns" },
+	{ "ACTION", .choices = "status|pull|rotate-key|add-keys", .is_optional = true,
+	  .help = "status (if left out); pull: structs for existing tables; rotate-key: a new key for encrypted columns; add-keys FILE: add the keys of another node" },
 	{ "TABLE", .is_optional = true, .repeats = true,
 	  .help = "for pull: NAME or SCHEMA.NAME; all tables if left out" },
 	{ 0 },
@@ -19,6 +19,7 @@ static const struct opts_example examples[] = {
 	{ "cell postgres --json status", "the same for programs" },
 	{ "cell postgres pull invoice", "write a struct that views the table invoice" },
 	{ "cell postgres rotate-key", "seal all encrypted columns with a new key" },
+	{ "cell postgres add-keys web1.keys", "also decrypt what the node web1 has written" },
 	{ 0 },
 };
 
@@ -118,6 +119,8 @@ int main(int argc, char **argv)
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "pull") == 0)
 		err = driver_command_pull(&command, "postgres", 1);
+	else if (action && strcmp(action, "add-keys") == 0)
+		err = driver_command_add_keys(&command, "postgres");
 	else if (command_arg(&command, 1))
 		err = command_usage(&command, "only pull takes tables");
 	else if (action && strcmp(action, "rotate-key") == 0)

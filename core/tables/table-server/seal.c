@@ -20,7 +20,8 @@ static_assert(SEAL_OVERHEAD == 4 + crypto_aead_xchacha20poly1305_ietf_NPUBBYTES 
 
 struct seal {
 	char *path;
-	struct seal_keys *keys;
+	struct seal_keys *_Atomic keys;
+	struct seal_keys *former; /* other threads may still read these */
 	bool is_shared;
 	struct seal_name shared; /* the key that seals then */
 };
@@ -38,10 +39,19 @@ static void key_make(struct seal_keys *keys)
 
 static const struct seal_key *key_find(const struct seal *seal, uint32_t number)
 {
-	for (size_t i = seal->keys->n; i-- > 0;)
-		if (seal->keys->key[i].number == number)
-			return &seal->keys->key[i];
+	const struct seal_keys *keys = seal->keys;
+
+	for (size_t i = keys->n; i-- > 0;)
+		if (keys->key[i].number == number)
+			return &keys->key[i];
 	return NULL;
+}
+
+static const struct seal_key *key_last(const struct seal *seal)
+{
+	const struct seal_keys *keys = seal->keys;
+
+	return &keys->key[keys->n - 1];
 }
 
 static int read_or_make(struct seal *seal, struct cell_error *err)
@@ -84,6 +94,10 @@ void seal_close(struct seal *seal)
 {
 	if (!seal)
 		return;
+	for (struct seal_keys *it; (it = seal->former);) {
+		seal->former = it->former;
+		sodium_free(it);
+	}
 	sodium_free(seal->keys);
 	free(seal->path);
 	free(seal);
@@ -130,7 +144,7 @@ int seal_rotate(struct seal *seal, struct cell_error *err)
 
 uint32_t seal_newest(const struct seal *seal)
 {
-	return seal->keys->key[seal->keys->n - 1].number;
+	return key_last(seal)->number;
 }
 
 int seal_forget(struct seal *seal, uint32_t number, struct cell_error *err)
@@ -153,6 +167,63 @@ int seal_forget(struct seal *seal, uint32_t number, struct cell_error *err)
 	return keys_replace(seal, next, err);
 }
 
+/* ---- the keys of another node ---- */
+
+static void keys_free(struct seal_keys **keys)
+{
+	sodium_free(*keys);
+}
+
+static bool keys_have(const struct seal_keys *keys, const struct seal_key *key)
+{
+	for (size_t i = 0; i < keys->n; i++)
+		if (keys->key[i].number == key->number &&
+		    sodium_memcmp(keys->key[i].bytes, key->bytes, sizeof key->bytes) == 0)
+			return true;
+	return false;
+}
+
+/* Put KEY before all keys that have its number. KEYS has room. */
+static void key_insert(struct seal_keys *keys, const struct seal_key *key)
+{
+	size_t at = keys->n++;
+
+	for (; at > 0 && keys->key[at - 1].number >= key->number; at--)
+		keys->key[at] = keys->key[at - 1];
+	keys->key[at] = *key;
+}
+
+int seal_merge(struct seal *seal, const char *text, const char *path, uint32_t *ret_n_added,
+	       struct cell_error *err)
+{
+	cell_cleanup(keys_free) struct seal_keys *next = sodium_malloc(sizeof *next);
+	struct seal_keys *own = seal->keys;
+	int r;
+
+	if (!next)
+		return no_memory(err, "the keys of '%s'", path);
+	r = seal_file_parse(next, text, path, err);
+	if (r < 0)
+		return r;
+	for (size_t i = own->n; i-- > 0;) {
+		if (keys_have(next, &own->key[i]))
+			continue;
+		if (next->n == SEAL_KEYS_MAX)
+			return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+					 "with '%s' there would be more than %d keys", path,
+					 SEAL_KEYS_MAX);
+		key_insert(next, &own->key[i]);
+	}
+	r = seal_file_write(next, seal->path, err);
+	if (r < 0)
+		return r;
+	*ret_n_added = (uint32_t)(next->n - own->n);
+	own->former = seal->former;
+	seal->former = own;
+	seal->keys = cell_steal(&next);
+	return 0;
+}
+
 /* ---- shared keys ---- */
 
 struct seal_name seal_key_name(const struct seal_key *key)
@@ -167,19 +238,23 @@ struct seal_name seal_key_name(const struct seal_key *key)
 
 struct seal_name seal_in_use(const struct seal *seal)
 {
-	return seal->is_shared ? seal->shared
-			       : seal_key_name(&seal->keys->key[seal->keys->n - 1]);
+	return seal->is_shared ? seal->shared : seal_key_name(key_last(seal));
 }
 
 const struct seal_key *seal_find(const struct seal *seal, const struct seal_name *name)
 {
-	const struct seal_key *key = key_find(seal, name->number);
-	struct seal_name found;
+	const struct seal_keys *keys = seal->keys;
 
-	if (!key)
-		return NULL;
-	found = seal_key_name(key);
-	return memcmp(found.print, name->print, sizeof found.print) == 0 ? key : NULL;
+	for (size_t i = keys->n; i-- > 0;) {
+		struct seal_name found;
+
+		if (keys->key[i].number != name->number)
+			continue;
+		found = seal_key_name(&keys->key[i]);
+		if (memcmp(found.print, name->print, sizeof found.print) == 0)
+			return &keys->key[i];
+	}
+	return NULL;
 }
 
 uint32_t seal_oldest(const struct seal *seal)
@@ -306,8 +381,7 @@ int seal_value(const struct seal *seal, const struct seal_place *place,
 	       const struct table_column *column, const struct value *value,
 	       struct value *ret_sealed, struct cell_arena *arena, struct cell_error *err)
 {
-	const struct seal_key *key = seal->is_shared ? seal_find(seal, &seal->shared)
-						     : &seal->keys->key[seal->keys->n - 1];
+	const struct seal_key *key = seal->is_shared ? seal_find(seal, &seal->shared) : key_last(seal);
 	size_t plain_len, bound_len = 0;
 	uint8_t number[8], *bytes, *bound = bound_bytes(place, column, &bound_len, arena);
 	const uint8_t *plain = plain_bytes(value, number, &plain_len);
@@ -327,6 +401,22 @@ int seal_value(const struct seal *seal, const struct seal_place *place,
 	*ret_sealed = (struct value){ .kind = VALUE_BYTES, .bytes = bytes,
 				      .len = SEAL_OVERHEAD + plain_len };
 	return 0;
+}
+
+/* Try each key that has the number of SEALED. */
+static bool keys_decrypt(const struct seal_keys *keys, const struct value *sealed,
+			 const uint8_t *bound, size_t bound_len, uint8_t *plain)
+{
+	const uint32_t number = seal_number(sealed);
+
+	for (size_t i = keys->n; i-- > 0;)
+		if (keys->key[i].number == number &&
+		    crypto_aead_xchacha20poly1305_ietf_decrypt(
+			    plain, NULL, NULL, sealed->bytes + HEAD_BYTES,
+			    sealed->len - HEAD_BYTES, bound, bound_len, sealed->bytes + 4,
+			    keys->key[i].bytes) == 0)
+			return true;
+	return false;
 }
 
 int unseal_value(const struct seal *seal, const struct seal_place *place,
@@ -353,9 +443,7 @@ int unseal_value(const struct seal *seal, const struct seal_place *place,
 	if (!plain)
 		return cell_fail(err, -ENOMEM, "no memory to open %s.%s", place->table,
 				 column->name);
-	if (crypto_aead_xchacha20poly1305_ietf_decrypt(
-		    plain, NULL, NULL, sealed->bytes + HEAD_BYTES, sealed->len - HEAD_BYTES, bound,
-		    bound_len, sealed->bytes + 4, key->bytes) != 0 ||
+	if (!keys_decrypt(seal->keys, sealed, bound, bound_len, plain) ||
 	    !plain_value(column, plain, sealed->len - SEAL_OVERHEAD, &value))
 		return cell_fail(
 			err, CELL_DATA_LOSS,

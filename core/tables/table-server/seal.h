@@ -9,6 +9,7 @@
 struct seal_keys {
 	_Atomic size_t n; /* see seal_rotate() */
 	struct seal_key key[SEAL_KEYS_MAX]; /* newest last */
+	struct seal_keys *former;           /* that seal_merge() has replaced before these */
 };
 
 /*
@@ -16,5 +17,8 @@ struct seal_keys {
  * CELL_PERMISSION_DENIED.
  */
 int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *err);
+/* The same from the TEXT of such a file. PATH is only for messages. */
+int seal_file_parse(struct seal_keys *keys, const char *text, const char *path,
+		    struct cell_error *err);
 /* Put KEYS in the place of what PATH has, durably: after a crash it is the one or the other. */
 int seal_file_write(const struct seal_keys *keys, const char *path, struct cell_error *err);

@@ -21,6 +21,7 @@
 #include "seal.h"
 
 #define HEAD	     "cell-seal 1\n"
+#define HEAD_MERGED  "cell-seal 2\n" /* several keys may have one number */
 #define SUM_BYTES    16
 #define KEY_LINE_MAX (10 + 1 + 2 * SEAL_KEY_BYTES + 1)
 #define KEY_FILE_MAX (sizeof HEAD + (size_t)SEAL_KEYS_MAX * KEY_LINE_MAX + 4 + 2 * SUM_BYTES + 1)
@@ -50,7 +51,7 @@ static const char *take_hex(const char *at, uint8_t *bytes, size_t len)
 }
 
 /* The line of one key; NULL if it is none. */
-static const char *take_key(struct seal_keys *keys, const char *at)
+static const char *take_key(struct seal_keys *keys, const char *at, bool is_merged)
 {
 	uint32_t last = keys->n ? keys->key[keys->n - 1].number : 0;
 	struct seal_key *key = &keys->key[keys->n];
@@ -60,23 +61,25 @@ static const char *take_key(struct seal_keys *keys, const char *at)
 	if (keys->n == SEAL_KEYS_MAX || *at < '1' || *at > '9')
 		return NULL;
 	number = strtoul(at, &end, 10);
-	if (number > UINT32_MAX || number <= last || *end != ' ')
+	if (number > UINT32_MAX || number < last || (number == last && !is_merged) || *end != ' ')
 		return NULL;
 	key->number = (uint32_t)number;
 	keys->n++;
 	return take_hex(end + 1, key->bytes, sizeof key->bytes);
 }
 
-static int parse(struct seal_keys *keys, const char *text, const char *path, struct cell_error *err)
+int seal_file_parse(struct seal_keys *keys, const char *text, const char *path,
+		    struct cell_error *err)
 {
+	const bool is_merged = strncmp(text, HEAD_MERGED, strlen(HEAD_MERGED)) == 0;
 	uint8_t sum[SUM_BYTES], told[SUM_BYTES];
 	const char *at = text, *end;
 
 	keys->n = 0;
-	if (strncmp(at, HEAD, strlen(HEAD)) != 0)
+	if (!is_merged && strncmp(at, HEAD, strlen(HEAD)) != 0)
 		return damaged(path, "is not a key file, or has an unknown version", err);
 	for (at += strlen(HEAD); strncmp(at, "sum ", 4) != 0;) {
-		at = take_key(keys, at);
+		at = take_key(keys, at, is_merged);
 		if (!at)
 			return damaged(path, "is cut short or damaged", err);
 	}
@@ -125,7 +128,7 @@ int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *
 		return cell_fail(err, (int)len, "reading the key file '%s': %s", path,
 				 strerror((int)-len));
 	text[len] = '\0';
-	return strlen(text) == (size_t)len ? parse(keys, text, path, err)
+	return strlen(text) == (size_t)len ? seal_file_parse(keys, text, path, err)
 					   : damaged(path, "has a NUL in it", err);
 }
 
@@ -139,6 +142,8 @@ static size_t print(const struct seal_keys *keys, char *text)
 
 	memcpy(text, HEAD, len);
 	for (size_t i = 0; i < keys->n; i++) {
+		if (i > 0 && keys->key[i].number == keys->key[i - 1].number)
+			memcpy(text, HEAD_MERGED, strlen(HEAD_MERGED));
 		(void)sodium_bin2hex(hex, sizeof hex, keys->key[i].bytes, SEAL_KEY_BYTES);
 		len += (size_t)snprintf(text + len, KEY_FILE_MAX - len, "%" PRIu32 " %s\n",
 					keys->key[i].number, hex);

@@ -9,6 +9,7 @@ setup() {
 	site_start
 	[ "$database" = mongo ] || engine_choose postgres
 	engine_start
+	advice="\`cell $database add-keys FILE\`"
 	sed "$to_engine" <<-'C' | site_program shop
 		struct [[db::table]] item { [[db::key]] int64_t id; [[db::encrypted]] const char *note; };
 		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
@@ -37,6 +38,13 @@ teardown() {
 
 keys_of() { echo "${home[$1]}/state/$database"*/keys; }
 keys_copy() { cp -p "$(keys_of 1)" "$(echo "${home[2]}/state/$database"*)"; }
+# keys_add FROM TO: do as the advice says
+keys_add() {
+	local typed=${advice//\`/}
+
+	cp "$(keys_of "$1")" copy.keys
+	mesh_on "$2" sh -c "${typed/FILE/copy.keys}"
+}
 reads() { [ "$(mesh_on "$1" cell db get "$database:shop/item" 1 --json | jq -r .note)" = hello ]; }
 
 @test "a node outside the mesh does not seal a deployed cell's rows with a new key" {
@@ -60,34 +68,33 @@ reads() { [ "$(mesh_on "$1" cell db get "$database:shop/item" 1 --json | jq -r .
 
 	mesh_down 2
 	run -0 cell "$database" rotate-key --others-stopped
-	[[ $output == *'1 rows sealed again'* && $output == *'copy the file keys'* ]]
-	keys_copy
+	[[ $output == *'1 rows sealed again'* && $output == *"$advice"* ]]
 	mesh_again 2
 	cell -q run "$database"
+	keys_add 1 2
 	reads 1
 	reads 2
 }
 
-lacks_keys() { [[ $(mesh_on "$1" cell health) == *'copy the file keys'* ]]; }
+lacks_keys() { [[ $(mesh_on "$1" cell health) == *"$advice"* ]]; }
 restart() { mesh_on "$1" sh -c "cell retire $database && cell run $database"; }
 server_do() { if [ "$database" = mongo ]; then mongo_py "$1"; else sql "$1"; fi; }
 
 # remedy_works TEXT: node2 says that, and writes nothing until it has the keys of node1
 remedy_works() {
 	run ! mesh_on 2 cell db put "$database:shop/item" id=2 note=late
-	[[ $output == *"$1"*'copy the file keys'* ]]
+	[[ $output == *"$1"*"$advice"* ]]
 	run ! mesh_on 2 cell "$database" rotate-key --others-stopped
 	until_so 30 lacks_keys 2
 	run ! mesh_on 2 cell health
-	[[ $output == *"$1"*'copy the file keys'*"\`cell retire $database && cell run $database\`"* ]]
+	[[ $output == *"$1"*"$advice"* ]]
 	cell health
 
-	keys_copy
-	restart 2
+	keys_add 1 2
 	reads 2
 	mesh_on 2 cell db put "$database:shop/item" id=2 note=late
 	cell db scan "$database:shop/item"
-	mesh_on 2 cell health
+	until_so 30 mesh_on 2 cell -q health
 }
 
 @test "a node that lacks the new key is unhealthy, and writes nothing" {
@@ -102,6 +109,36 @@ remedy_works() {
 	rm "$(keys_of 2)"
 	restart 2
 	remedy_works 'do not open item'
+}
+
+@test "the advice loses no key if two nodes have sealed a table each" {
+	rm "$(keys_of 2)"
+	restart 2
+	sed -i 's/^struct .* item \(.*\)/&\n&/; s/ item / memo /' shop/shop.c
+	cell -q build --fix -- -s
+	site_deploy -q
+	mesh_on 2 cell db put "$database:shop/memo" id=1 note=second
+	run ! mesh_on 2 cell db put "$database:shop/item" id=2 note=late
+	[[ $output == *"$advice"* ]]
+
+	[ "$(keys_add 1 2)" = 'keys added: 1' ]
+	[ "$(keys_add 2 1)" = 'keys added: 1' ]
+	[ "$(keys_add 2 1)" = 'keys added: 0' ]
+	cmp "$(keys_of 1)" "$(keys_of 2)"
+	restart 2
+	for node in 1 2; do
+		reads "$node"
+		mesh_on "$node" cell db get "$database:shop/memo" 1 | grep second
+		until_so 30 mesh_on "$node" cell -q health
+	done
+
+	head -n 2 copy.keys >short.keys
+	run ! cell "$database" add-keys short.keys
+	[[ $output == *"'short.keys' is cut short"* ]]
+	cmp "$(keys_of 1)" "$(keys_of 2)"
+	[ "$(cell "$database" add-keys "$CELL_TOP/tests/formats/keys-merged-2")" = 'keys added: 2' ]
+	run -0 cell "$database" rotate-key
+	[[ $output == *'2 rows sealed again'* ]]
 }
 
 @test "a node with other keys is unhealthy once the program starts, without a read" {
@@ -134,11 +171,11 @@ remedy_works() {
 	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/key-mark-1.txt")"
 	until_so 30 lacks_keys 1
 	run ! cell db put "$database:shop/item" id=2 note=late
-	[[ $output == *'lacks key 7'*'from web1'* ]]
+	[[ $output == *'lacks key 7'*'on web1'* ]]
 
 	[ "$database" = mongo ] && place=cell-deployed || place=cell.deployed
-	advice=$(mandoc -T ascii "$CELL_TOP/man/cell-keys.5" | grep -F "$place")
-	server_do "$(sed 's/^[[:space:]]*//; s/deleteOne/delete_one/' <<<"$advice")"
+	statement=$(mandoc -T ascii "$CELL_TOP/man/cell-keys.5" | grep -F "$place")
+	server_do "$(sed 's/^[[:space:]]*//; s/deleteOne/delete_one/' <<<"$statement")"
 	cell db put "$database:shop/item" id=2 note=late
 	until_so 30 cell -q health
 }

@@ -1,9 +1,12 @@
 #include <cell/internal/driver/command.h>
 
 #include <cell/cell.h>
+#include <cell/internal/path.h>
 #include <cell/internal/show.h>
 #include <database.cell.h>
 #include <inttypes.h>
+
+#define KEY_FILE_BYTES_MAX 32768 /* 256 keys need less */
 
 const struct opts_option driver_command_options[] = {
 	{ 0, "others-stopped", OPTS_FLAG, offsetof(struct driver_options, others_stopped),
@@ -64,9 +67,34 @@ int driver_command_rotate_key(struct command *command, const char *cell, bool ot
 	if (others_stopped)
 		command_note(
 			command,
-			"now copy the file keys from the state folder of %s to the other "
-			"nodes, then start them; see cell-%s(8)",
+			"now start the other nodes, and run `cell %s add-keys FILE` on each, "
+			"with a copy of the file keys in the state folder of %s here",
 			cell, cell);
+	return 0;
+}
+
+int driver_command_add_keys(struct command *command, const char *cell)
+{
+	struct cell_call *call = command_call(command);
+	struct database_key_file file = { .path = command_arg(command, 1) };
+	struct database_keys_added reply;
+	char *text;
+	size_t len;
+	int err;
+
+	if (!file.path || command_arg(command, 2))
+		return command_usage(command, "add-keys takes one file");
+	err = path_read_text(file.path, KEY_FILE_BYTES_MAX, cell_arena(call), &text, &len, &command->error);
+	if (err)
+		return err;
+	file.text = text;
+	err = database_add_keys(cell_to(call, cell, 0), &file, &reply);
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command,
+				    show_value(&database_keys_added_type, &reply, NULL));
+	out_print(&command->out, OUT_PLAIN, "keys added: %u\n", reply.added);
 	return 0;
 }
 

@@ -222,6 +222,7 @@ static int on_status(struct cell_call *call, void *self,
 const struct database_handlers driver_database = {
 	.status = on_status,
 	.rotate_key = driver_on_rotate_key,
+	.add_keys = driver_on_add_keys,
 	.describe = on_describe,
 	.raise_serial = on_raise_serial,
 	.pull = driver_on_pull,

@@ -263,6 +263,10 @@ struct database_rotated;
 int driver_on_rotate_key(struct cell_call *call, void *self,
 			 const struct database_rotate_request *in,
 			 struct database_rotated *out);
+struct database_key_file;
+struct database_keys_added;
+int driver_on_add_keys(struct cell_call *call, void *self, const struct database_key_file *in,
+		       struct database_keys_added *out);
 
 /* ---- convert.c ---- */
 

@@ -15,8 +15,8 @@
 #define FRESH_MS    1000
 #define SAMPLE_ROWS 16
 #define REMEDY_TEXT                                                                          \
-	"copy the file keys in the state folder of %s from %.40s to this node, then run "    \
-	"`cell retire %s && cell run %s`"
+	"run `cell %s add-keys FILE` here, with a copy of the file keys in the state "       \
+	"folder of %s on %.40s"
 
 /* ---- the mark ---- */
 
@@ -73,7 +73,7 @@ int driver_keys_check_mark(struct driver_session *s)
 		return cell_refuse(
 			s->call, CELL_FAILED_PRECONDITION,
 			"this node lacks key %u of the encrypted columns; " REMEDY_TEXT,
-			name.number, cell, node, cell, cell);
+			name.number, cell, cell, node);
 	driver->key_fits_until_ms = now_ms + FRESH_MS;
 	return 0;
 }
@@ -138,8 +138,7 @@ static int rows_check(struct driver_session *s, struct driver_view *view)
 	if (sample.n_failed && !sample.has_opened)
 		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
 				   "this node's keys do not open %.40s; " REMEDY_TEXT,
-				   view->name, cell, "a node that reads the table", cell,
-				   cell);
+				   view->name, cell, cell, "a node that reads the table");
 	view->keys_fit = sample.has_opened || sample.n_rows == SAMPLE_ROWS;
 	return 0;
 }

@@ -1,4 +1,4 @@
-/* A new key for encrypted columns. Each node has its own key file. */
+/* New keys for encrypted columns. Each node has its own key file. */
 #include "inside.h"
 
 #include <cell/internal/table/seal.h>
@@ -31,8 +31,8 @@ static int check_alone(struct driver_session *s)
 			s->call, CELL_FAILED_PRECONDITION,
 			"%.40s would lack the new key: run `cell down` on the other nodes that "
 			"use this database, then `cell %s rotate-key --others-stopped` here, "
-			"then copy the file keys to them",
-			member->node, s->driver->provider.cell);
+			"then `cell %s add-keys` on them",
+			member->node, s->driver->provider.cell, s->driver->provider.cell);
 	}
 	return 0;
 }
@@ -111,4 +111,22 @@ int driver_on_rotate_key(struct cell_call *call, void *self,
 		r = table_reseal(call, self, &records[i], &out->rows);
 	out->key = seal_newest(s.driver->seal);
 	return r;
+}
+
+int driver_on_add_keys(struct cell_call *call, void *self, const struct database_key_file *in,
+		       struct database_keys_added *out)
+{
+	struct driver *driver = self;
+	int r;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may add keys");
+	r = seal_merge(driver->seal, in->text, in->path, &out->added, cell_error_slot(call));
+	if (r)
+		return r;
+	/* The views remember values that did not open. */
+	driver_forget(driver, NULL, NULL);
+	driver_hurry(driver);
+	return 0;
 }

@@ -13,5 +13,7 @@ extern const struct opts_option driver_command_options[];
 
 int driver_command_status(struct command *command, const char *cell);
 int driver_command_rotate_key(struct command *command, const char *cell, bool others_stopped);
+/* The file is the second argument. */
+int driver_command_add_keys(struct command *command, const char *cell);
 /* The tables are the arguments from FIRST on. */
 int driver_command_pull(struct command *command, const char *cell, size_t first);

@@ -41,6 +41,12 @@ int seal_rotate(struct seal *seal, struct cell_error *err);
 uint32_t seal_newest(const struct seal *seal);
 /* Forget the keys before NUMBER: nothing is sealed with them any more. */
 int seal_forget(struct seal *seal, uint32_t number, struct cell_error *err);
+/*
+ * Add the keys of TEXT, which is another node's key file PATH; durable before it returns. No key
+ * is lost, so several may then have one number. Of those, the last one of TEXT seals.
+ */
+int seal_merge(struct seal *seal, const char *text, const char *path, uint32_t *ret_n_added,
+	       struct cell_error *err);
 
 /* ---- keys that the copies of a database share ---- */
 
