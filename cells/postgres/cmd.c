@@ -1,4 +1,5 @@
-/* cell postgres: the server, the connections to it, the tables; a new key for encrypted columns. */
+/* cell postgres: the server, the connections to it, the tables; a new key for encrypted
+ * columns. */
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
@@ -73,7 +74,8 @@ static int status(struct command *command)
 	const struct out *out = &command->out;
 	struct postgres_status_report s;
 	char text[200];
-	int err = postgres_status(command_call(command), &(struct postgres_status_request){ 0 }, &s);
+	int err = postgres_status(command_call(command),
+				  &(struct postgres_status_request){ 0 }, &s);
 
 	if (err)
 		return err;
@@ -82,14 +84,15 @@ static int status(struct command *command)
 	out_print(out, OUT_PLAIN, "server       %s\n",
 		  *s.server ? out_plain(text, sizeof text, s.server) : "never reached");
 	if (*s.trouble)
-		out_print(out, OUT_BAD, "trouble      %s\n", out_plain(text, sizeof text, s.trouble));
+		out_print(out, OUT_BAD, "trouble      %s\n",
+			  out_plain(text, sizeof text, s.trouble));
 	if (s.server_version)
 		out_print(out, OUT_PLAIN, "version      %u.%u\n", s.server_version / 10000,
 			  s.server_version % 10000);
-	out_print(out, OUT_PLAIN, "connections  %u of %u, %u idle, %u calls wait\n", s.connections,
-		  s.connections_max, s.connections_idle, s.waiting);
-	out_print(out, OUT_PLAIN, "commits      %llu, %llu lost a race\n", (unsigned long long)s.commits,
-		  (unsigned long long)s.conflicts);
+	out_print(out, OUT_PLAIN, "connections  %u of %u, %u idle, %u calls wait\n",
+		  s.connections, s.connections_max, s.connections_idle, s.waiting);
+	out_print(out, OUT_PLAIN, "commits      %llu, %llu lost a race\n",
+		  (unsigned long long)s.commits, (unsigned long long)s.conflicts);
 	for (size_t i = 0; i < s.n_replicas; i++)
 		out_print(out, OUT_PLAIN,
 			  "replica      %s, %llu reads, %llu left to the primary\n",
@@ -100,7 +103,8 @@ static int status(struct command *command)
 		char txn[33] = "";
 
 		txn_print(txn, &s.in_doubt[i]);
-		out_print(out, OUT_WARN, "in doubt     %s, for cell '%s' to decide, %llu ms\n", txn,
+		out_print(out, OUT_WARN,
+			  "in doubt     %s, for cell '%s' to decide, %llu ms\n", txn,
 			  out_plain(text, sizeof text, s.in_doubt[i].coordinator),
 			  (unsigned long long)s.in_doubt[i].age_ms);
 	}

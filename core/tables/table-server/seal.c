@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <cell/cell.h>
 #include <cell/codec.h>
 
 static_assert(SEAL_KEY_BYTES == crypto_aead_xchacha20poly1305_ietf_KEYBYTES, "libsodium's");
@@ -26,7 +27,9 @@ struct seal {
 	struct seal_name shared; /* the key that seals then */
 };
 
-/* --- keys ------------------------------------------------------------------------------------------- */
+/* --- keys
+ * -------------------------------------------------------------------------------------------
+ */
 
 static void key_make(struct seal_keys *keys)
 {
@@ -310,10 +313,12 @@ static int key_lacks(const struct seal_place *place, const struct table_column *
 			 place->table, column->name);
 }
 
-/* --- what is sealed --------------------------------------------------------------------------------- */
+/* --- what is sealed
+ * --------------------------------------------------------------------------------- */
 
 /* Bytes of a value as they are sealed: numbers as eight, all else as it is. */
-static const uint8_t *plain_bytes(const struct value *value, uint8_t number[8], size_t *ret_len)
+static const uint8_t *plain_bytes(const struct value *value, uint8_t number[8],
+				  size_t *ret_len)
 {
 	switch (value->kind) {
 	case VALUE_BOOL: cell_store_u64(number, value->boolean); break;
@@ -354,14 +359,15 @@ static uint8_t *put_part(uint8_t *out, const void *bytes, size_t len)
 }
 
 /*
- * What a value is bound to: where it is and of which kind. Each part has its length before it,
- * so that no two places give the same bytes.
+ * What a value is bound to: where it is and of which kind. Each part has its length before
+ * it, so that no two places give the same bytes.
  */
 static uint8_t *bound_bytes(const struct seal_place *place, const struct table_column *column,
 			    size_t *ret_len, struct cell_arena *arena)
 {
 	size_t store = strlen(place->store), table = strlen(place->table);
-	uint8_t *bytes = cell_arena_alloc(arena, 5 * 4 + store + table + 4 + 1 + place->key_len);
+	uint8_t *bytes =
+		cell_arena_alloc(arena, 5 * 4 + store + table + 4 + 1 + place->key_len);
 	uint8_t kind = (uint8_t)(column->repeated ? VALUE_LIST : value_kind_of(column->type));
 	uint8_t number[4], *out;
 
@@ -381,7 +387,8 @@ int seal_value(const struct seal *seal, const struct seal_place *place,
 	       const struct table_column *column, const struct value *value,
 	       struct value *ret_sealed, struct cell_arena *arena, struct cell_error *err)
 {
-	const struct seal_key *key = seal->is_shared ? seal_find(seal, &seal->shared) : key_last(seal);
+	const struct seal_key *key =
+		seal->is_shared ? seal_find(seal, &seal->shared) : key_last(seal);
 	size_t plain_len, bound_len = 0;
 	uint8_t number[8], *bytes, *bound = bound_bytes(place, column, &bound_len, arena);
 	const uint8_t *plain = plain_bytes(value, number, &plain_len);
@@ -394,11 +401,12 @@ int seal_value(const struct seal *seal, const struct seal_place *place,
 				 column->name);
 	cell_store_u32(bytes, key->number);
 	randombytes_buf(bytes + 4, NONCE_BYTES);
-	(void)crypto_aead_xchacha20poly1305_ietf_encrypt(bytes + HEAD_BYTES, NULL, plain, plain_len,
-							 bound, bound_len, NULL, bytes + 4,
-							 key->bytes);
+	(void)crypto_aead_xchacha20poly1305_ietf_encrypt(bytes + HEAD_BYTES, NULL, plain,
+							 plain_len, bound, bound_len, NULL,
+							 bytes + 4, key->bytes);
 	sodium_memzero(number, sizeof number);
-	*ret_sealed = (struct value){ .kind = VALUE_BYTES, .bytes = bytes,
+	*ret_sealed = (struct value){ .kind = VALUE_BYTES,
+				      .bytes = bytes,
 				      .len = SEAL_OVERHEAD + plain_len };
 	return 0;
 }

@@ -7,7 +7,7 @@
 
 /* In memory that is neither swapped nor dumped: sodium_malloc(). */
 struct seal_keys {
-	_Atomic size_t n; /* see seal_rotate() */
+	_Atomic size_t n;                   /* see seal_rotate() */
 	struct seal_key key[SEAL_KEYS_MAX]; /* newest last */
 	struct seal_keys *former;           /* that seal_merge() has replaced before these */
 };
@@ -20,5 +20,6 @@ int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *
 /* The same from the TEXT of such a file. PATH is only for messages. */
 int seal_file_parse(struct seal_keys *keys, const char *text, const char *path,
 		    struct cell_error *err);
-/* Put KEYS in the place of what PATH has, durably: after a crash it is the one or the other. */
+/* Put KEYS in the place of what PATH has, durably: after a crash it is the one or the other.
+ */
 int seal_file_write(const struct seal_keys *keys, const char *path, struct cell_error *err);

@@ -1,7 +1,7 @@
 /*
- * The key file, cell-keys(5): a line "cell-seal 1", a line "NUMBER HEX" for each key, oldest first, and a
- * line "sum HEX" over all before it, so that a file that was cut or changed is not taken for
- * keys that open nothing.
+ * The key file, cell-keys(5): a line "cell-seal 1", a line "NUMBER HEX" for each key, oldest
+ * first, and a line "sum HEX" over all before it, so that a file that was cut or changed is
+ * not taken for keys that open nothing.
  */
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -20,32 +20,35 @@
 
 #include "seal.h"
 
-#define HEAD	     "cell-seal 1\n"
+#define HEAD         "cell-seal 1\n"
 #define HEAD_MERGED  "cell-seal 2\n" /* several keys may have one number */
 #define SUM_BYTES    16
 #define KEY_LINE_MAX (10 + 1 + 2 * SEAL_KEY_BYTES + 1)
-#define KEY_FILE_MAX (sizeof HEAD + (size_t)SEAL_KEYS_MAX * KEY_LINE_MAX + 4 + 2 * SUM_BYTES + 1)
+#define KEY_FILE_MAX                                                                         \
+	(sizeof HEAD + (size_t)SEAL_KEYS_MAX * KEY_LINE_MAX + 4 + 2 * SUM_BYTES + 1)
 
 static void free_secret(char **text)
 {
 	sodium_free(*text);
 }
 
-/* --- reading --------------------------------------------------------------------------------------- */
+/* --- reading
+ * --------------------------------------------------------------------------------------- */
 
 static int damaged(const char *path, const char *why, struct cell_error *err)
 {
 	return cell_fail(err, CELL_DATA_LOSS, "the key file '%s' %s", path, why);
 }
 
-/* Hex digits for exactly LEN bytes at AT and behind them a newline; where that ends, or NULL. */
+/* Hex digits for exactly LEN bytes at AT and behind them a newline; where that ends, or NULL.
+ */
 static const char *take_hex(const char *at, uint8_t *bytes, size_t len)
 {
 	size_t n = 0;
 	const char *end;
 
-	if (sodium_hex2bin(bytes, len, at, strnlen(at, 2 * len), NULL, &n, &end) != 0 || n != len ||
-	    *end != '\n')
+	if (sodium_hex2bin(bytes, len, at, strnlen(at, 2 * len), NULL, &n, &end) != 0 ||
+	    n != len || *end != '\n')
 		return NULL;
 	return end + 1;
 }
@@ -61,7 +64,8 @@ static const char *take_key(struct seal_keys *keys, const char *at, bool is_merg
 	if (keys->n == SEAL_KEYS_MAX || *at < '1' || *at > '9')
 		return NULL;
 	number = strtoul(at, &end, 10);
-	if (number > UINT32_MAX || number < last || (number == last && !is_merged) || *end != ' ')
+	if (number > UINT32_MAX || number < last || (number == last && !is_merged) ||
+	    *end != ' ')
 		return NULL;
 	key->number = (uint32_t)number;
 	keys->n++;
@@ -83,8 +87,8 @@ int seal_file_parse(struct seal_keys *keys, const char *text, const char *path,
 		if (!at)
 			return damaged(path, "is cut short or damaged", err);
 	}
-	(void)crypto_generichash(sum, sizeof sum, (const uint8_t *)text, (size_t)(at - text), NULL,
-				 0);
+	(void)crypto_generichash(sum, sizeof sum, (const uint8_t *)text, (size_t)(at - text),
+				 NULL, 0);
 	end = take_hex(at + 4, told, sizeof told);
 	if (!end || *end || sodium_memcmp(sum, told, sizeof sum) != 0 || !keys->n)
 		return damaged(path, "is cut short or damaged", err);
@@ -101,10 +105,11 @@ static int check_mode(int fd, const char *path, struct cell_error *err)
 	if (!S_ISREG(st.st_mode))
 		return damaged(path, "is not a file", err);
 	if (st.st_uid != geteuid() || st.st_mode & 077)
-		return cell_fail(err, CELL_PERMISSION_DENIED,
-				 "the key file '%s' has mode %03o and belongs to uid %u: others "
-				 "may use it; it must be ours alone, mode 600",
-				 path, (unsigned)st.st_mode & 0777, (unsigned)st.st_uid);
+		return cell_fail(
+			err, CELL_PERMISSION_DENIED,
+			"the key file '%s' has mode %03o and belongs to uid %u: others "
+			"may use it; it must be ours alone, mode 600",
+			path, (unsigned)st.st_mode & 0777, (unsigned)st.st_uid);
 	return 0;
 }
 
@@ -132,7 +137,8 @@ int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *
 					   : damaged(path, "has a NUL in it", err);
 }
 
-/* --- writing --------------------------------------------------------------------------------------- */
+/* --- writing
+ * --------------------------------------------------------------------------------------- */
 
 static size_t print(const struct seal_keys *keys, char *text)
 {
@@ -164,5 +170,6 @@ int seal_file_write(const struct seal_keys *keys, const char *path, struct cell_
 		return no_memory(err, "the key file '%s'", path);
 	r = path_put(path, text, print(keys, text), 0600,
 		     PUT_ONLY_WRITER | PUT_SECRET | PUT_SYNC | PUT_SYNC_NAME);
-	return r < 0 ? cell_fail(err, r, "writing the key file '%s': %s", path, strerror(-r)) : 0;
+	return r < 0 ? cell_fail(err, r, "writing the key file '%s': %s", path, strerror(-r))
+		     : 0;
 }

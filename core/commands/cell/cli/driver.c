@@ -84,7 +84,8 @@ int driver_command_add_keys(struct command *command, const char *cell)
 
 	if (!file.path || command_arg(command, 2))
 		return command_usage(command, "add-keys takes one file");
-	err = path_read_text(file.path, KEY_FILE_BYTES_MAX, cell_arena(call), &text, &len, &command->error);
+	err = path_read_text(file.path, KEY_FILE_BYTES_MAX, cell_arena(call), &text, &len,
+			     &command->error);
 	if (err)
 		return err;
 	file.text = text;

@@ -10,8 +10,8 @@
 #include <cell/internal/table/value.h>
 
 /* Number, nonce and tag around the sealed bytes. */
-#define SEAL_OVERHEAD (4 + 24 + 16)
-#define SEAL_KEYS_MAX 256
+#define SEAL_OVERHEAD    (4 + 24 + 16)
+#define SEAL_KEYS_MAX    256
 #define SEAL_KEY_BYTES   32
 #define SEAL_PRINT_BYTES 16
 
@@ -42,8 +42,8 @@ uint32_t seal_newest(const struct seal *seal);
 /* Forget the keys before NUMBER: nothing is sealed with them any more. */
 int seal_forget(struct seal *seal, uint32_t number, struct cell_error *err);
 /*
- * Add the keys of TEXT, which is another node's key file PATH; durable before it returns. No key
- * is lost, so several may then have one number. Of those, the last one of TEXT seals.
+ * Add the keys of TEXT, which is another node's key file PATH; durable before it returns. No
+ * key is lost, so several may then have one number. Of those, the last one of TEXT seals.
  */
 int seal_merge(struct seal *seal, const char *text, const char *path, uint32_t *ret_n_added,
 	       struct cell_error *err);
@@ -74,12 +74,13 @@ struct seal_place {
 	size_t key_len;
 };
 
-/* VALUE of COLUMN, not NULL, as VALUE_BYTES in ARENA; and back. CELL_DATA_LOSS: it does not open. */
+/* VALUE of COLUMN, not NULL, as VALUE_BYTES in ARENA; and back. CELL_DATA_LOSS: it does not
+ * open. */
 int seal_value(const struct seal *seal, const struct seal_place *place,
-		     const struct table_column *column, const struct value *value,
-		     struct value *ret_sealed, struct cell_arena *arena, struct cell_error *err);
+	       const struct table_column *column, const struct value *value,
+	       struct value *ret_sealed, struct cell_arena *arena, struct cell_error *err);
 int unseal_value(const struct seal *seal, const struct seal_place *place,
-		    const struct table_column *column, const struct value *sealed,
-		    struct value *ret_value, struct cell_arena *arena, struct cell_error *err);
+		 const struct table_column *column, const struct value *sealed,
+		 struct value *ret_value, struct cell_arena *arena, struct cell_error *err);
 /* The number of the key that SEALED was made with; 0 if it is none of ours. */
 uint32_t seal_number(const struct value *sealed);
