@@ -30,6 +30,7 @@ struct postgres {
 		unsigned size, room; /* so many they get at once, and so many at all */
 		uint64_t pairs_max, room_until_ms, admitted_ms, stalled_ms;
 	} hold_pool;
+	bool bypasses_policies; /* at the last postgres_check_visible() */
 	bool has_changed;       /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };

@@ -16,16 +16,17 @@ int postgres_get(struct driver_session *s, const struct driver_view *view,
 		 const struct schema_key *key, const struct value *values,
 		 struct driver_row *ret)
 {
-	const char *text = sql_get(key == view->schema->keys ? hold_locate(s, view, values) : view,
-				   key, cell_arena(s->call));
+	const char *text =
+		sql_get(key == view->schema->keys ? hold_locate(s, view, values) : view, key,
+			cell_arena(s->call));
 	const struct pg_result *result;
 	const char *settings = NULL;
 	struct pg_value *parameters;
 	int r;
 
 	/*
-	 * If it read a small table whole, the server would note a conflict with each open hold,
-	 * and run out of room for those. The other text gives it a plan of its own.
+	 * If it read a small table whole, the server would note a conflict with each open
+	 * hold, and run out of room for those. The other text gives it a plan of its own.
 	 */
 	if (text && view->is_adopted && postgres_of(s)->hold_pool.n_places) {
 		settings = ATTEMPT_SETTINGS;
@@ -220,12 +221,28 @@ int postgres_count(struct driver_session *s, const struct driver_scan *scan, uin
 	return r;
 }
 
+/* A prepared statement keeps its policies when the user gets BYPASSRLS, or loses it. */
 int postgres_check_visible(struct driver_session *s, const struct driver_view *view)
 {
-	const char *text = cell_arena_printf(cell_arena(s->call), "SELECT FROM %s LIMIT 0",
-					     view->relation);
+	struct postgres *postgres = postgres_of(s);
+	const bool has_bypassed = postgres->bypasses_policies;
+	const char *text = cell_arena_printf(
+		cell_arena(s->call),
+		"SELECT rolbypassrls OR rolsuper, (SELECT 1 FROM %s LIMIT 0) FROM pg_roles "
+		"WHERE rolname = current_user",
+		view->relation);
+	const struct pg_result *const *results;
+	int r;
 
-	if (text)
-		pg_add(s->connection, ALL_ROWS_SQL, NULL, 0);
-	return session_do(s, text);
+	if (!text)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	pg_add_hidden(s->connection, ALL_ROWS_SQL, NULL, 0);
+	pg_add_once(s->connection, text);
+	r = pg_run(s->call, s->connection, &results);
+	postgres->bypasses_policies = !r && pg_integer(results[0], 0, 0);
+	if (has_bypassed || !postgres->bypasses_policies)
+		return r;
+	pg_forget_statements(postgres->pg);
+	/* The caller may go on with this connection. */
+	return session_do(s, "DISCARD PLANS");
 }

@@ -107,6 +107,19 @@ finds_two() {
 	[[ $output == *'table shop/item'*'this needs every row'* ]]
 }
 
+@test "BYPASSRLS also reaches the statements that were prepared without it" {
+	build 'const char *v;'
+	sql "INSERT INTO item VALUES (1, 'a'), (2, 'theirs')"
+	hide_second
+	cell db scan item
+	cell db count item
+	sed -i 's/postgres::/db::/g' shop.c
+	cellc --start $flags -o shop shop.c $libs
+	sql 'ALTER ROLE "app" BYPASSRLS'
+	cell db copy --from postgres --to celldb shop/item
+	cell db get celldb:shop/item 2 | grep theirs
+}
+
 @test "a deletion does not count a row that stays, also in a table that Cell made" {
 	build 'const char *v;' '[[postgres::exec("DELETE FROM item")]] int clear(struct cell_call *call, uint64_t *ret_n);' \
 		'err = clear(call, &(uint64_t){ 0 });'

@@ -24,6 +24,7 @@ int driver_table_count(struct cell_call *call, void *self, enum table_mode, cons
 	DRIVER_SESSION s = { .call = call, .driver = self, .is_passive = true };
 	DRIVER_VIEW *view = NULL;
 	struct driver_record record;
+	bool may_hide;
 	int r = driver_open(&s) ?: driver_current(&s, store, name, &record);
 
 	*ret = (struct rules_count){ 0 };
@@ -38,16 +39,18 @@ int driver_table_count(struct cell_call *call, void *self, enum table_mode, cons
 		ret->may_be_more = true;
 		return 0;
 	}
-	if (!r)
-		r = rows_count(&s, view, ret);
 	if (r)
 		return r;
 	r = driver_check_visible(&s, view);
-	/* Callers take a count of 0 for an empty table, so that must be certain. */
-	if (r != CELL_FAILED_PRECONDITION || !ret->n_rows)
+	if (r && r != CELL_FAILED_PRECONDITION)
+		return r;
+	may_hide = r != 0;
+	r = rows_count(&s, view, ret);
+	if (r || !may_hide)
 		return r;
 	ret->may_be_more = true;
-	return 0;
+	/* Callers take a count of 0 for an empty table, so that must be certain. */
+	return ret->n_rows ? 0 : driver_check_visible(&s, view);
 }
 
 int driver_table_list(struct cell_call *call, void *self, enum table_mode, const char *store,
