@@ -177,3 +177,19 @@ finds_two() {
 	run ! cell db put item id=2 v=1
 	[[ $output == *'may not write this table; run `GRANT INSERT, UPDATE, DELETE ON "public"."item" TO reader`'* ]]
 }
+
+health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+
+@test "health fails while hidden rows cannot expire" {
+	build '[[postgres::expires]] int64_t v;'
+	./shop
+	hide_second
+	sql 'INSERT INTO item SELECT id, (extract(epoch FROM now()) - 60) * 1000000 FROM generate_series(1, 2) id'
+	until_so 30 health_says 'the expiry of shop/item fails'
+	needs_all cell health
+	[ "$(sql 'SELECT id FROM item')" = 2 ]
+
+	sql 'ALTER ROLE "app" BYPASSRLS'
+	until_so 30 cell health
+	until_so 30 prints '' rows
+}

@@ -181,6 +181,17 @@ static bool has_nanoseconds(struct cell_call *call, struct driver *driver,
 	return has;
 }
 
+/* A pass does not find the rows that the engine hides. */
+static int visible_check(struct cell_call *call, struct driver *driver,
+			 const struct driver_view *view)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+
+	if (!driver->ops->check_visible)
+		return 0;
+	return driver_open(&s) ?: driver_check_visible(&s, view);
+}
+
 /* Whether a row may expire before the second look of a quiet cell. */
 static bool expires_soon(struct cell_call *call, struct driver *driver,
 			 const struct driver_view *view)
@@ -240,6 +251,8 @@ static void table_expire(struct cell_call *call, struct driver *driver, const ch
 	} else if (found && has_nanoseconds(call, driver, view)) {
 		(void)unit_fail(&found->unit, view, UNIT_FINE);
 	}
+	if (found)
+		failure_note(call, &ref, visible_check(call, driver, view), found);
 }
 
 static bool query_names(struct cell_call *call, const char *text, const char *name)
