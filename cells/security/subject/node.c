@@ -19,13 +19,26 @@ static bool keeps_accounts(const struct facts *holder)
 
 /* ---- finding ---- */
 
-static int engine_find(struct cell_call *call, const struct facts *engine,
+/* SOURCE has failed with the error in CALL. */
+static int source_fail(struct cell_call *call, const struct source *source,
+		       struct findings *findings)
+{
+	if (source->is_optional)
+		return findings_skip(call, findings, source->facts->name,
+				     cell_error(call)->text);
+	return findings_fail(call, findings, source->facts->name);
+}
+
+/* A table that may hold the subject is never optional. */
+static int engine_find(struct cell_call *call, const struct source *engine,
 		       struct findings *findings)
 {
 	struct catalog *catalog = &findings->catalog;
 	const size_t first = catalog->n;
-	int err = catalog_read(call, engine, catalog);
+	int err = 0;
 
+	if (catalog_read(call, engine->facts, catalog) < 0)
+		return source_fail(call, engine, findings);
 	for (size_t i = first; !err && i < catalog->n; i++)
 		if (table_find(call, &catalog->at[i], findings) < 0)
 			err = findings_fail(call, findings, catalog->at[i].place);
@@ -64,14 +77,9 @@ int node_find(struct cell_call *call, struct findings *findings)
 		    !subject_is_of(findings->subject.name, account_kind()))
 			continue;
 		if (it->is_engine)
-			err = engine_find(call, it->facts, findings);
-		else
-			err = holder_find(call, it->facts, findings);
-		if (err && it->is_optional)
-			err = findings_skip(call, findings, it->facts->name,
-					    cell_error(call)->text);
-		else if (err)
-			err = findings_fail(call, findings, it->facts->name);
+			err = engine_find(call, it, findings);
+		else if (holder_find(call, it->facts, findings))
+			err = source_fail(call, it, findings);
 	}
 	return err;
 }

@@ -102,7 +102,11 @@ finds_two() {
 	build '[[security::pii]] const char *v;' '' 'err = item_insert(call, &(struct item){ 2, "theirs" });'
 	./shop
 	hide_second
-	cell security export shop/item:2 | grep '^missing: postgres: table shop/item: this needs every row'
+	needs_all cell security export shop/item:2
+	cell security export --partial shop/item:2 | grep '^missing: table shop/item: this needs every row'
+	# This subject has no key.
+	sql 'INSERT INTO item (id) VALUES (3)'
+	needs_all cell security forget --yes shop/item:3
 	run cell security forget --yes shop/item:2
 	[[ $output == *'table shop/item'*'this needs every row'* ]]
 }
