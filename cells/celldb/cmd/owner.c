@@ -145,6 +145,14 @@ static bool may_name_generated(const struct db_table *table, const struct db_cha
 	return change->is_typed && strcmp(table->engine->name, "postgres") == 0;
 }
 
+/* An insert takes the 0 of an identity for "any number". */
+static bool is_typed_zero(const struct db_table *table, const struct db_change *change,
+			  size_t i)
+{
+	return !change->stored && may_name_generated(table, change) && change->is_given[i] &&
+	       change->values[i].kind == VALUE_INT && !change->values[i].integer;
+}
+
 static bool needs_patch(const struct db_table *table, const struct db_change *change)
 {
 	if (change->stored && may_name_generated(table, change))
@@ -209,6 +217,8 @@ void db_write_amend(const struct db_table *table, const struct db_change *change
 		if (is_written(table, change, i) && column->repeated &&
 		    change->values[i].kind == VALUE_NULL)
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
+		if (is_typed_zero(table, change, i))
+			end = write_flag_encode(end, WRITE_FLAG_ZERO, column->number);
 	}
 	if (!change->stored && may_name_generated(table, change))
 		end = write_flag_encode(end, WRITE_FLAG_NAMED, 0);
@@ -220,7 +230,7 @@ void db_write_replace(const struct db_table *table, const struct value *values,
 		      struct table_write *write)
 {
 	static const uint32_t flags[] = { WRITE_FLAG_DEFAULT, WRITE_FLAG_NULL_LIST,
-					  TABLE_PATCH_NULL };
+					  WRITE_FLAG_ZERO, TABLE_PATCH_NULL };
 	const struct schema *schema = table->schema;
 	const struct cell_bytes old = { .at = write->row, .len = write->n_row };
 	const bool is_patch = write->kind == TABLE_WRITE_KIND_INCREMENT;

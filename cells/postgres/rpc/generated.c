@@ -92,6 +92,27 @@ static bool is_placeholder(const struct value *value)
 	}
 }
 
+static bool is_typed_zero(const struct driver_write *write, size_t i)
+{
+	const struct driver_column *column = &write->view->columns[i];
+
+	return column->is_identity &&
+	       write_has_flag(write->told, WRITE_FLAG_ZERO, column->told->number);
+}
+
+static int zero_refuse(struct committing *c, const struct driver_write *write, size_t i)
+{
+	const struct schema_column *column = &write->view->schema->columns[i];
+	const bool is_required =
+		!column->told->serial && !*column->told->fallback && column->is_key;
+
+	return cell_refuse(
+		c->call, CELL_INVALID_ARGUMENT,
+		"%s with %s: PostgreSQL would store another number in '%s'; %sleave it out",
+		write->view->name, driver_write_print(c->commit, write), column->told->name,
+		is_required ? "declare it postgres::serial, and " : "");
+}
+
 static bool is_named(const struct driver_write *write, size_t i)
 {
 	const struct driver_view *view = write->view;
@@ -117,14 +138,16 @@ int generated_check_insert(struct committing *c, const struct driver_write *writ
 	const struct driver_view *view = write->view;
 
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const bool is_zero = is_typed_zero(write, i);
 		int at;
 
-		if (!is_named(write, i))
+		if (!is_zero && !is_named(write, i))
 			continue;
 		at = schema_column_by_number(view->now->schema,
 					     view->columns[i].told->number);
 		if (at >= 0 && !value_equal(&write->values[i], &after[at]))
-			return column_refuse(c, write, i);
+			return is_zero ? zero_refuse(c, write, i)
+				       : column_refuse(c, write, i);
 	}
 	return 0;
 }

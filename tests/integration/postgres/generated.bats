@@ -153,3 +153,23 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 	[ "$(./shop)" = '1|3|11|6' ]
 	[ "$(rows)" = '1|3|11|6' ]
 }
+
+@test "a typed 0 does not become another number" {
+	sql "CREATE TABLE bill (id $identity PRIMARY KEY, n bigint NOT NULL, ticket $identity)"
+	build '[[postgres::key]] int64_t id; int64_t n; [[postgres::serial]] int64_t ticket;'
+	run -2 cell db put bill id=0 n=1
+	[[ $output == *"another number in 'id'; declare it postgres::serial, and leave it out" ]]
+	build '[[postgres::key, postgres::serial]] int64_t id; int64_t n; [[postgres::serial]] int64_t ticket;'
+	run -2 cell db put bill id=0 n=1
+	[[ $output == *"another number in 'id'; leave it out" ]]
+	run -2 cell db put bill id=50 n=1 ticket=0
+	[[ $output == *"another number in 'ticket'; leave it out" ]]
+	[ -z "$(rows)" ]
+
+	cell db put bill n=0
+	sql 'INSERT INTO bill OVERRIDING SYSTEM VALUE VALUES (0, 1, 0)'
+	cell db put bill id=0 n=2
+	cell db put bill id=50 n=3
+	[ "$(sql 'SELECT n FROM bill ORDER BY id' | xargs)" = '2 0 3' ]
+	[ "$(sql 'SELECT id FROM bill WHERE n > 0 ORDER BY n' | xargs)" = '0 50' ]
+}

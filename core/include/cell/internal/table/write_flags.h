@@ -47,6 +47,8 @@
 #define WRITE_FLAG_PROPOSED 0x1fffffe7u
 /* With the number 0: its INSERT has no list of columns. See table/exec_note.h. */
 #define WRITE_FLAG_BY_PLACE 0x1fffffe2u
+/* The user has typed 0 for this column, so that does not stand for "any number". */
+#define WRITE_FLAG_ZERO 0x1fffffe1u
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING, or delete by key"
