@@ -6,15 +6,20 @@ load outsiders
 
 note='bool has_note; const char *note;'
 
-rows_hide() {
-	shop_write "$note"
-	store_build
-	site_deploy -q
-	sql "INSERT INTO item VALUES (1, 'theirs'); CREATE ROLE app LOGIN IN ROLE owner;
+# item_hide VALUE: of the second column of a new row
+item_hide() {
+	sql "INSERT INTO item VALUES (1, '$1'); CREATE ROLE app LOGIN IN ROLE owner;
 		ALTER TABLE item ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY"
 	sed -i 's/^user = owner/user = app/' "$PG_STATE/postgres.conf"
 	cell -q retire postgres
 	cell -q run postgres
+}
+
+rows_hide() {
+	shop_write "$note"
+	store_build
+	site_deploy -q
+	item_hide theirs
 }
 
 @test "a deploy and its plan refuse to rewrite them" {
@@ -34,4 +39,17 @@ rows_hide() {
 	store_build
 	run -0 site_deploy
 	[[ $output == *'the table item may have rows'*'this needs every row'* ]]
+}
+
+@test "an undo does not take hidden rows for ones that it can read" {
+	shop_write 'int32_t qty;'
+	store_build
+	site_deploy -q
+	shop_write 'int64_t qty;'
+	store_build
+	site_deploy -q --accept old-version
+	item_hide 5000000000
+	run -1 site_undo
+	[[ $output == *'item.qty were not checked: this needs every row'* ]]
+	[[ $output == *'the rows could not be searched for such values'* ]]
 }
