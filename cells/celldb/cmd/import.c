@@ -358,6 +358,9 @@ static int write_make(struct import *import, struct value *values, struct table_
 						    .stored = stored,
 						    .keeps = import->gaps.keeps },
 			       ret);
+	if (r == 0 && ret->kind == TABLE_WRITE_KIND_INSERT &&
+	    db_gaps_need_nulls(&import->gaps, values))
+		db_gaps_keep_nulls(&import->gaps, ret);
 	return r;
 }
 

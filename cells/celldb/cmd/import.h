@@ -97,6 +97,10 @@ struct db_gaps {
 /* Give VALUES their members' defaults in the gaps that may be NULL. A put would leave those.
  */
 void db_gaps_default(const struct db_gaps *gaps, struct value *values);
+/* Whether the row at hand gives NULL to a column that an insert would fill. */
+bool db_gaps_need_nulls(const struct db_gaps *gaps, const struct value *values);
+/* Make the insert WRITE keep its NULLs. Its row must have been through db_gaps_default(). */
+void db_gaps_keep_nulls(const struct db_gaps *gaps, struct table_write *write);
 /* Give VALUES what the stored row with their key has in the gaps. */
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values);
 /* Give VALUES the database's defaults, if they replace a stored row. That is *RET_STORED. */

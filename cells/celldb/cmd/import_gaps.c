@@ -6,9 +6,11 @@
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/time_unit.h>
 #include <cell/internal/table/value_decimal.h>
+#include <cell/internal/table/write_flags.h>
 #include <cell/internal/uuid.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <string.h>
 
 static bool is_gap(const struct db_gaps *gaps, size_t i)
 {
@@ -76,6 +78,26 @@ void db_gaps_default(const struct db_gaps *gaps, struct value *values)
 							   (int64_t)clock_us(CLOCK_REALTIME))
 			};
 	}
+}
+
+bool db_gaps_need_nulls(const struct db_gaps *gaps, const struct value *values)
+{
+	for (size_t i = 0; i < gaps->table->schema->n_columns; i++)
+		if (gaps->is_given[i] && values[i].kind == VALUE_NULL &&
+		    gaps->table->schema->columns[i].fallback != SCHEMA_FALLBACK_NONE)
+			return true;
+	return false;
+}
+
+void db_gaps_keep_nulls(const struct db_gaps *gaps, struct table_write *write)
+{
+	uint8_t *bytes = db_take(gaps->table->call, write->n_row + WRITE_FLAG_BYTES_MAX, 1);
+	const uint8_t *end =
+		write_flag_encode(bytes + write->n_row, WRITE_FLAG_KEEPS_NULLS, 0);
+
+	memcpy(bytes, write->row, write->n_row);
+	write->row = bytes;
+	write->n_row = (size_t)(end - bytes);
 }
 
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values)

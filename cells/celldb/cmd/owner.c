@@ -236,7 +236,7 @@ void db_write_replace(const struct db_table *table, const struct value *values,
 	const bool is_patch = write->kind == TABLE_WRITE_KIND_INCREMENT;
 	uint8_t *bytes = db_take(table->call,
 				 TABLE_INCREMENT_HEAD + row_bound(schema, values) +
-					 (4 * schema->n_columns + 1) * WRITE_FLAG_BYTES_MAX,
+					 (4 * schema->n_columns + 2) * WRITE_FLAG_BYTES_MAX,
 				 1);
 	uint8_t *end = bytes;
 
@@ -255,6 +255,8 @@ void db_write_replace(const struct db_table *table, const struct value *values,
 		if (is_patch && values[i].kind == VALUE_NULL && !column->computed)
 			end = write_flag_encode(end, TABLE_PATCH_NULL, number);
 	}
+	if (row_has_flag(old, WRITE_FLAG_KEEPS_NULLS, 0))
+		end = write_flag_encode(end, WRITE_FLAG_KEEPS_NULLS, 0);
 	if (row_has_flag(old, WRITE_FLAG_NAMED, 0))
 		end = write_flag_encode(end, WRITE_FLAG_NAMED, 0);
 	write->row = bytes;

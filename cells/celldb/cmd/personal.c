@@ -257,8 +257,6 @@ static int write_seal(const struct db_table *stored, const struct value *clear,
 		r = envelopes_keep(stored, clear, row);
 	if (r < 0)
 		return r;
-	if (!stored->has_owner)
-		return db_row_encode(stored, row, &write->row, &write->n_row);
 	db_write_replace(stored, row, write);
 	return 0;
 }

@@ -403,8 +403,10 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	struct table_commit_request in = {
 		.n_writes = 1, .writes = &write, .reads = &read, .want_rows = true
 	};
+	const struct db_gaps gaps = { .table = table, .is_given = given->has };
 	struct cell_bytes stored = { 0 };
 	uint64_t version = 0;
+	bool keeps_nulls;
 	int r = has_key(table, given) ? row_get(table, 0, given->values, &stored, &version)
 				      : CELL_NOT_FOUND;
 
@@ -416,6 +418,9 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	write.kind = r == 0 ? TABLE_WRITE_KIND_UPDATE : TABLE_WRITE_KIND_INSERT;
 	for (size_t i = 0; i < table->schema->n_columns; i++)
 		row[i] = given->has[i] ? given->values[i] : before[i];
+	keeps_nulls = !*ret_was && db_gaps_need_nulls(&gaps, row);
+	if (keeps_nulls)
+		db_gaps_default(&gaps, row);
 	r = *ret_was ? 0 : db_serials_fill(table, row);
 	if (r == 0 && !*ret_was)
 		r = db_defaults_fetch(table, given->has, DB_SCOPE_KEY, row);
@@ -436,6 +441,8 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 					    .keeps = true,
 					    .is_typed = true },
 		       &write);
+	if (keeps_nulls)
+		db_gaps_keep_nulls(&gaps, &write);
 	return db_commit(table, &in, ret);
 }
 

@@ -15,6 +15,7 @@
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/versions.h>
+#include <cell/internal/table/write_flags.h>
 #include <string.h>
 
 static int version_of(const struct commit *commit, uint32_t i,
@@ -222,8 +223,7 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 		return absent(draft, table, values, err);
 	r = keep_newer(version, values, row->after, moment, draft->arena, err);
 	if (r == 0)
-		r = draft_finish(draft, table, values, write->kind == TABLE_WRITE_KIND_INSERT,
-				 moment, err);
+		r = draft_finish(draft, table, values, write_fills_nulls(write), moment, err);
 	if (r < 0)
 		return r;
 	row->turn = (uint32_t)(write - commit->in->writes) + 1;

@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/table/outbox.h>
 #include <cell/internal/table/seal.h>
+#include <cell/internal/table/write_flags.h>
 #include <sodium.h>
 
 const char *driver_write_print(const struct driver_commit *commit,
@@ -124,6 +125,6 @@ int driver_write_finish(const struct driver_commit *commit, const struct driver_
 					 commit->moment.random, sizeof moment.random);
 	return row_finish_adopted(write->view->schema,
 				  write->view->is_adopted ? write->told : NULL, values,
-				  write->told->kind == TABLE_WRITE_KIND_INSERT, &moment,
-				  commit->env.arena, commit->env.err);
+				  write_fills_nulls(write->told), &moment, commit->env.arena,
+				  commit->env.err);
 }

@@ -49,6 +49,9 @@
 #define WRITE_FLAG_BY_PLACE 0x1fffffe2u
 /* The user has typed 0 for this column, so that does not stand for "any number". */
 #define WRITE_FLAG_ZERO 0x1fffffe1u
+/* With the number 0, for any table: a NULL of this insert does not get the member's default.
+ */
+#define WRITE_FLAG_KEEPS_NULLS 0x1fffffe0u
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING, or delete by key"
@@ -93,4 +96,11 @@ static inline bool write_has_flag(const struct table_write *write, uint32_t flag
 				  uint32_t number)
 {
 	return write && row_has_flag(write_key(write), flag, number);
+}
+
+/* Whether the NULLs of WRITE get their members' defaults: `fresh` of row_finish(). */
+static inline bool write_fills_nulls(const struct table_write *write)
+{
+	return write->kind == TABLE_WRITE_KIND_INSERT &&
+	       !write_has_flag(write, WRITE_FLAG_KEEPS_NULLS, 0);
 }
