@@ -117,7 +117,7 @@ guests_fill() {
 	[ "$(CELL_LOG=info ./guest 8@x 2>&1 | grep -c sealing)" = 0 ]
 
 	refuses "security::pii" build guest
-	refuses 'of = "people/guest"' build guest "$marks; s/subject(id/&, of = \"other\"/"
+	refuses 'of = "people/guest"' build guest "$marks; s#subject(id#&, of = \"shop/other\"#"
 	build guest "$marks; s/db::default(\"none\")/db::unique, db::renamed(from = \"name\")/; s/\\([*> ]\\)name\\>/\\1nick/"
 	[ "$(./guest 9@x)" = "9 n9" ]
 	[ "$(cell db get guest --index nick n500 --json | jq .id)" = 500 ]
