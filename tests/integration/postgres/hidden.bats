@@ -102,9 +102,26 @@ finds_two() {
 	build '[[security::pii]] const char *v;' '' 'err = item_insert(call, &(struct item){ 2, "theirs" });'
 	./shop
 	hide_second
-	cell security export shop/item:2 | grep '^missing: postgres: table shop/item: this needs every row'
+	needs_all cell security export shop/item:2
+	cell security export --partial shop/item:2 | grep '^missing: table shop/item: this needs every row'
+	# This subject has no key.
+	sql 'INSERT INTO item (id) VALUES (3)'
+	needs_all cell security forget --yes shop/item:3
 	run cell security forget --yes shop/item:2
 	[[ $output == *'table shop/item'*'this needs every row'* ]]
+}
+
+@test "BYPASSRLS also reaches the statements that were prepared without it" {
+	build 'const char *v;'
+	sql "INSERT INTO item VALUES (1, 'a'), (2, 'theirs')"
+	hide_second
+	cell db scan item
+	cell db count item
+	sed -i 's/postgres::/db::/g' shop.c
+	cellc --start $flags -o shop shop.c $libs
+	sql 'ALTER ROLE "app" BYPASSRLS'
+	cell db copy --from postgres --to celldb shop/item
+	cell db get celldb:shop/item 2 | grep theirs
 }
 
 @test "a deletion does not count a row that stays, also in a table that Cell made" {
@@ -163,4 +180,20 @@ finds_two() {
 	cell -q run postgres
 	run ! cell db put item id=2 v=1
 	[[ $output == *'may not write this table; run `GRANT INSERT, UPDATE, DELETE ON "public"."item" TO reader`'* ]]
+}
+
+health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+
+@test "health fails while hidden rows cannot expire" {
+	build '[[postgres::expires]] int64_t v;'
+	./shop
+	hide_second
+	sql 'INSERT INTO item SELECT id, (extract(epoch FROM now()) - 60) * 1000000 FROM generate_series(1, 2) id'
+	until_so 30 health_says 'the expiry of shop/item fails'
+	needs_all cell health
+	[ "$(sql 'SELECT id FROM item')" = 2 ]
+
+	sql 'ALTER ROLE "app" BYPASSRLS'
+	until_so 30 cell health
+	until_so 30 prints '' rows
 }
