@@ -149,6 +149,27 @@ remedy_works() {
 	until_so 30 lacks_keys 1
 }
 
+@test "health names the table of a deployed cell, also if the engine has no note of it" {
+	rm -f "$(dirname "$(keys_of 1)")"/encrypted.* "$(keys_of 1)"
+	restart 1
+	until_so 30 sh -c 'cell health | grep "do not open item"'
+	keys_add 2 1
+	until_so 30 cell -q health
+}
+
+@test "health names a shared table after the engine's restart, only where it is used" {
+	sed -i 's/::table\]\] item/::table(store = "common")]] memo/' shop/shop.c
+	cell -q build --fix -- -s
+	site_deploy -q --accept table.item
+	cell -q db delete "$database:shop/item" 1
+	cell -q db put "$database:common/memo" id=1 note=hello
+	rm "$(keys_of 1)" "$(keys_of 2)"
+	restart 2
+	restart 1
+	until_so 30 sh -c 'cell health | grep "do not open memo"'
+	mesh_on 2 cell health
+}
+
 @test "a node that meets a value of another key behind the first rows is unhealthy" {
 	sed -i 's/\[\[db::encrypted\]\]\|\[\[[a-z]*::encrypted\]\]/bool has_note; &/; s/item/memo/' shop/shop.c
 	cell -q build --fix -- -s

@@ -83,7 +83,7 @@ static int store_mark(struct driver_session *s, const char *store, const struct 
 	return marks->put(s, store, mesh->own);
 }
 
-static bool is_deployed(struct cell_call *call, const char *cell)
+bool driver_is_deployed(struct cell_call *call, const char *cell)
 {
 	return core_get_deployment(call, &(struct core_deployment_request){ .cell = cell },
 				   &(struct core_deployment){ 0 }) == 0;
@@ -99,7 +99,8 @@ void driver_deployed_mark(struct cell_macro_work *work)
 	struct mesh mesh = { 0 };
 	int r;
 
-	if (!s.driver->ops->marks || peer->is_outside || !is_deployed(s.call, peer->cell))
+	if (!s.driver->ops->marks || peer->is_outside ||
+	    !driver_is_deployed(s.call, peer->cell))
 		return;
 	r = mesh_read(s.call, &mesh) ?: driver_open(&s);
 	for (size_t i = 0; !r && i < n; i++) {
@@ -128,13 +129,13 @@ static bool may_change(const struct driver_session *s, const struct mesh *mesh,
 {
 	const struct cell_peer *peer = cell_call_peer(s->call);
 
-	if (mesh->n <= 1 || is_deployed(s->call, store))
+	if (mesh->n <= 1 || driver_is_deployed(s->call, store))
 		return true;
 	if (s->is_command && (mesh->is_server || !peer->is_owner))
 		return true;
 	if (facts_of_caller(s->call))
 		return !facts_caller_is(s->call, "macro");
-	return !peer->is_outside && is_deployed(s->call, peer->cell);
+	return !peer->is_outside && driver_is_deployed(s->call, peer->cell);
 }
 
 /* With ONLY_MESH, any caller in the mark's mesh passes. */

@@ -242,6 +242,9 @@ int driver_mark_put(struct cell_call *call, void *self, const char *key, const c
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
 				const char *name);
 
+/* Whether this node has the deployment of CELL. Waits. */
+bool driver_is_deployed(struct cell_call *call, const char *cell);
+
 /* ---- keys.c. All wait, and do nothing for an engine without a server. ---- */
 
 /* Note in the server that all nodes need this node's newest key. */

@@ -6,6 +6,8 @@
 #include "inside.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/path.h>
+#include <cell/internal/state.h>
 #include <cell/internal/table/seal.h>
 #include <core.cell.h>
 #include <sodium.h>
@@ -13,6 +15,7 @@
 /* No store has this name. Its mark is "NUMBER PRINT NODE", with the key's print in hex. */
 #define KEY_MARK    "/key"
 #define FRESH_MS    1000
+#define CATALOG_MS  10000
 #define SAMPLE_ROWS 16
 #define REMEDY_TEXT                                                                          \
 	"run `cell %s add-keys FILE` here, with a copy of the file keys in the state "       \
@@ -163,17 +166,66 @@ bool driver_has_encrypted(const struct table_table *table)
 	return false;
 }
 
+/* ---- health ---- */
+
+/* An empty file says that a program on this node has had the table. NULL without memory. */
+static const char *note_path(struct cell_call *call, const char *store, const char *name)
+{
+	return cell_arena_printf(cell_arena(call), "%s/encrypted.%s.%s", cell_state_folder(),
+				 store, name);
+}
+
 void driver_keys_watch(struct driver_session *s, const struct table_table *table)
 {
 	const struct table_table_ref ref = { .store = table->store, .name = table->name };
 	DRIVER_VIEW *view = NULL;
+	const char *path;
 
-	if (s->driver->ops->marks && driver_has_encrypted(table) &&
-	    driver_view_find(s, &ref, &view) == 0)
-		driver_hurry(s->driver);
+	/* Another program may have encrypted a column of a shared table. */
+	if (!s->driver->ops->marks || (!driver_has_encrypted(table) && !table->shared))
+		return;
+	if (driver_view_find(s, &ref, &view) || !view->has_encrypted)
+		return;
+	path = note_path(s->call, table->store, table->name);
+	if (path && !path_exists(path) && path_put(path, "", 0, 0600, PUT_SYNC_NAME))
+		cell_log(CELL_LOG_WARN, "table", "not_noted", "path=%s", path);
+	driver_hurry(s->driver);
 }
 
-/* Only tables that this node has used count. Another node may have some with its own keys. */
+static bool is_used_here(struct cell_call *call, const struct driver_record *record)
+{
+	const char *path = note_path(call, record->store, record->name);
+
+	return (path && path_exists(path)) || driver_is_deployed(call, record->store);
+}
+
+/* Cache the views of this node's encrypted tables. Other nodes may change the catalog. */
+static void views_load(struct driver_session *s)
+{
+	const struct driver_filter filter = { .only_current = true };
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	struct driver *driver = s->driver;
+	const uint64_t state = 1 + driver->n_forgets;
+	struct driver_record *records;
+	size_t n;
+
+	if (driver->keys_loaded == state && now_ms < driver->keys_due_ms)
+		return;
+	if (driver_list(s, &filter, &records, &n))
+		return;
+	for (const struct driver_record *it = records; it < records + n; it++) {
+		const struct table_table_ref ref = { .store = it->store, .name = it->name };
+		DRIVER_VIEW *view = NULL;
+
+		/* A table that cannot be loaded gets its turn again. */
+		if (driver_has_encrypted(it->table) && is_used_here(s->call, it))
+			(void)driver_view_load(s, &ref, &view);
+	}
+	driver->keys_loaded = state;
+	driver->keys_due_ms = now_ms + CATALOG_MS;
+}
+
+/* Only this node's tables count. Another node may have some with its own keys. */
 const char *driver_keys_trouble(struct cell_call *call, struct driver *driver)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver, .is_passive = true };
@@ -182,6 +234,7 @@ const char *driver_keys_trouble(struct cell_call *call, struct driver *driver)
 
 	if (!driver->ops->marks || driver_open(&s))
 		return NULL;
+	views_load(&s);
 	r = driver_keys_check_mark(&s);
 	for (size_t i = 0; !r && (cached = driver_encrypted(driver, i)); i++) {
 		DRIVER_VIEW *view = driver_view_ref(cached);

@@ -57,7 +57,10 @@ struct driver {
 	uint64_t swept;      /* 1 + n_forgets, when all expiring tables were last seen */
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
 	uint64_t key_fits_until_ms; /* the server's mark of the key is not read before this */
-	bool was_used;              /* a table, since the last pruning */
+	uint64_t
+		keys_loaded; /* 1 + n_forgets, when health last loaded the encrypted tables */
+	uint64_t keys_due_ms;   /* it loads them again then */
+	bool was_used;          /* a table, since the last pruning */
 	bool is_slow;           /* the timers are, since nothing has happened for a while */
 	unsigned n_quiet_looks; /* in a row, without a caller or work that is due */
 	struct cell_event watched;        /* a watcher has come */
