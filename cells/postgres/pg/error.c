@@ -190,7 +190,7 @@ int pg_failed(struct cell_call *call, struct pg_session *session, const PGresult
 	if (fault->hides_rows)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "this needs every row: %s; first run `ALTER ROLE \"%s\" "
-				   "BYPASSRLS`",
+				   "BYPASSRLS` as a superuser",
 				   fault->message, PQuser(session->conn));
 	if (pg_fault_is(session, "54000"))
 		(void)snprintf(fault->detail, sizeof fault->detail,

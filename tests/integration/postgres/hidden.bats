@@ -48,7 +48,7 @@ hide_second() { secure 'CREATE POLICY own ON item USING (id = 1)'; }
 # needs_all COMMAND...
 needs_all() {
 	run ! "$@"
-	[[ $output == *'this needs every row: '*item*'`ALTER ROLE "app" BYPASSRLS`'* ]]
+	[[ $output == *'this needs every row: '*item*'`ALTER ROLE "app" BYPASSRLS` as a superuser'* ]]
 }
 
 # finds_two COMMAND...
@@ -132,7 +132,7 @@ finds_two() {
 	run ! ./shop
 	[[ $output == *'row security keeps a row of item'* ]]
 	run ! cell db delete item -w true
-	[[ $output == *'row security keeps a row of item'* ]]
+	[[ $output == *'row security keeps a row of item'*': narrow the condition;'* ]]
 	[ "$(rows)" = '1|a 2|b' ]
 	run -0 cell db delete item -w 'id == 1'
 	[[ $output == *'1 row deleted'* ]]

@@ -54,7 +54,7 @@
 #define WRITE_FLAG_KEEPS_NULLS 0x1fffffe0u
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
-	"leave out ret_n and RETURNING, or delete by key"
+	"narrow the condition; a program may also leave out ret_n and RETURNING"
 
 /* In the columns of cell_statement_write(): a NULL result stands for the keyword DEFAULT. */
 #define RESULT_IS_DEFAULT 0x80000000u
