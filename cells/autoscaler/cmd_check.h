@@ -126,6 +126,15 @@ void declarations_list_grants(const struct ops_declarations *before,
 int check_version(struct command *command, const struct options *o,
 		  const struct planned *cell);
 
+/* ---- cmd_check_encrypted.c ---- */
+
+/*
+ * Refuse CELL if a node that may run it lacks a key of its encrypted columns on a shared
+ * server. Only warn if O forces it, or is an undo. Blocks.
+ */
+int check_encrypted(struct command *command, const struct options *o,
+		    const struct planned *cell);
+
 /* ---- cmd_check_expiry.c ---- */
 
 /*
@@ -146,9 +155,11 @@ int check_abort(struct command *command, const struct options *o,
 int port_announce(struct command *command, const struct planned *cell);
 
 /* Hold the release ORDER of a TCP service to one instance, unless its owner wants more. */
-int port_limit(struct command *command, const struct planned *cell, struct deploy_order *order);
+int port_limit(struct command *command, const struct planned *cell,
+	       struct deploy_order *order);
 
-/* Refuse ORDER if it gives such a service, which an older release has deployed, a second one. */
+/* Refuse ORDER if it gives such a service, which an older release has deployed, a second one.
+ */
 int port_check_scale(struct command *command, const struct deploy_deployment *wanted,
 		     const struct deploy_order *order);
 
@@ -156,6 +167,11 @@ int port_check_scale(struct command *command, const struct deploy_deployment *wa
 
 /* CELL_FAILED_PRECONDITION, with WHY, if this node cannot load VERSION. Blocks. */
 int needs_ask(struct command *command, const struct version *version, struct cell_error *why);
+
+/* Whether the placement and the labels of CELL allow NODE. */
+struct nucleus_node;
+bool may_run_on(struct command *command, const struct nucleus_node *node,
+		const struct planned *cell);
 
 /* Refuse CELL if it may be placed on this node, which cannot load it. Blocks. */
 int check_needs(struct command *command, const struct planned *cell);

@@ -40,8 +40,8 @@ static bool has_labels(struct command *command, const struct nucleus_node *node,
 	return true;
 }
 
-static bool may_run_on(struct command *command, const struct nucleus_node *node,
-		       const struct planned *cell)
+bool may_run_on(struct command *command, const struct nucleus_node *node,
+		const struct planned *cell)
 {
 	const struct deploy_placement *placement = cell->order->placement;
 	const struct deploy_policy *policy = &cell->version->policy;

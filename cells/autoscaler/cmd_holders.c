@@ -233,6 +233,15 @@ static bool node_may_hold(struct command *command, const char *name,
 	return false;
 }
 
+const struct ops_node_keys *holder_keys(struct command *command, const char *name,
+					const struct facts *engine)
+{
+	struct node node = { .name = name };
+
+	node.answers = ops_host_survey(call_at(command, "nucleus", name), &node.survey) == 0;
+	return report_get(command, &node, engine).keys;
+}
+
 bool holders_may_exist(struct command *command, const struct table *table, const char *node)
 {
 	const struct facts *engine = table_engine_of_namespace(table->declared.ns);

@@ -307,9 +307,9 @@ static void count_inherit(struct command *command, const struct deploy_deploymen
 static int release_check(struct command *command, const struct options *o,
 			 const struct deploy_deployment *last, const struct planned *cell)
 {
-	int err = 0;
+	int err = check_encrypted(command, o, cell);
 
-	if (!cell->wanted)
+	if (!err && !cell->wanted)
 		err = check_adoptions(command, cell->version, cell->order->placement);
 	if (!err)
 		err = check_expiry(command, o, last, cell->version, cell->order)

@@ -85,6 +85,11 @@ int table_changes_each(struct command *command, const struct planned *cell, cons
 /* False only if NODE says that it has no rows of TABLE; with "", each node. Blocks. */
 bool holders_may_exist(struct command *command, const struct table *table, const char *node);
 
+/* The keys of ENGINE on the node NAME; NULL if it has none yet, or does not say. Blocks. */
+struct ops_node_keys;
+const struct ops_node_keys *holder_keys(struct command *command, const char *name,
+					const struct facts *engine);
+
 /* Where a program keeps its events and buckets. */
 struct own_data {
 	const struct facts *engine; /* NULL: it has none, or several engines may have them */

@@ -260,6 +260,13 @@ const struct seal_key *seal_find(const struct seal *seal, const struct seal_name
 	return NULL;
 }
 
+struct seal_name seal_name_at(const struct seal *seal, size_t i)
+{
+	const struct seal_keys *keys = seal->keys;
+
+	return i < keys->n ? seal_key_name(&keys->key[i]) : (struct seal_name){ 0 };
+}
+
 uint32_t seal_oldest(const struct seal *seal)
 {
 	return seal->keys->key[0].number;

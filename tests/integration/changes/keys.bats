@@ -200,3 +200,25 @@ remedy_works() {
 	cell db put "$database:shop/item" id=2 note=late
 	until_so 30 cell -q health
 }
+
+@test "a deploy is refused until each node that may run the cell has its keys" {
+	rm "$(keys_of 2)"
+	restart 2
+	mesh_join 2
+	mesh_wait 2
+	echo '[[cell::handler]] static int pong(struct cell_call *) { return 0; }' >>shop/shop.c
+	cell -q build --fix -- -s
+	run ! site_deploy
+	[[ $output == *'node2 lacks a key for shop/item, so nothing was changed'*"$advice"*'on node1'* ]]
+
+	# Without rows, the key that would be used counts.
+	cell -q db delete "$database:shop/item" 1
+	run ! site_deploy
+	[[ $output == *'node2 lacks a key for shop/item'*"$advice"*'on node1'* ]]
+	run ! cell call shop pong
+
+	keys_add 1 2
+	site_deploy -q
+	mesh_on 2 cell db put "$database:shop/item" id=1 note=hello
+	reads 1
+}

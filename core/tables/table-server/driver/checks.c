@@ -90,12 +90,20 @@ static int on_report(struct cell_call *call, void *self, struct ops_check_report
 	const struct driver_filter filter = { .only_current = true };
 	DRIVER_SESSION s = { .call = call, .driver = self };
 	struct driver_record *records;
+	struct ops_node_keys *keys;
 	struct checks checks;
 	size_t n;
 	int r = checks_begin(&checks, call, out) ?: driver_open(&s) ?: driver_list(&s, &filter, &records, &n);
 
 	if (r)
 		return r;
+	keys = cell_arena_calloc(cell_arena(call), 1, sizeof *keys);
+	if (!keys)
+		return no_memory(cell_error_slot(call), "a report");
+	r = driver_keys_report(&s, records, n, keys);
+	if (r)
+		return r;
+	out->keys = keys;
 	out->holds_outboxes = true;
 	for (size_t i = 0; i < n; i++) {
 		const struct ops_resource table = {

@@ -257,6 +257,10 @@ int driver_keys_check(struct driver_session *s, struct driver_view *view);
 const char *driver_keys_trouble(struct cell_call *call, struct driver *driver);
 /* A program starts with TABLE. Let health check its keys before the first read fails. */
 void driver_keys_watch(struct driver_session *s, const struct table_table *table);
+/* Describe this node's keys. RECORDS are the N current ones. */
+struct ops_node_keys;
+int driver_keys_report(struct driver_session *s, const struct driver_record *records,
+		       size_t n, struct ops_node_keys *out);
 bool driver_has_encrypted(const struct table_table *table);
 
 /* ---- rotate.c ---- */

@@ -10,6 +10,7 @@
 #include <cell/internal/state.h>
 #include <cell/internal/table/seal.h>
 #include <core.cell.h>
+#include <ops_checks.cell.h>
 #include <sodium.h>
 
 /* No store has this name. Its mark is "NUMBER PRINT NODE", with the key's print in hex. */
@@ -23,10 +24,18 @@
 
 /* ---- the mark ---- */
 
+/* "NUMBER PRINT"; NULL without memory. */
+static const char *name_print(struct cell_call *call, struct seal_name name)
+{
+	char print[2 * SEAL_PRINT_BYTES + 1];
+
+	(void)sodium_bin2hex(print, sizeof print, name.print, sizeof name.print);
+	return cell_arena_printf(cell_arena(call), "%u %s", name.number, print);
+}
+
 int driver_keys_mark(struct driver_session *s)
 {
-	const struct seal_name name = seal_in_use(s->driver->seal);
-	char print[2 * SEAL_PRINT_BYTES + 1];
+	const char *name = name_print(s->call, seal_in_use(s->driver->seal));
 	struct core_node_status status;
 	const char *mark;
 	int r;
@@ -36,9 +45,8 @@ int driver_keys_mark(struct driver_session *s)
 	r = core_status(s->call, &status);
 	if (r)
 		return r;
-	(void)sodium_bin2hex(print, sizeof print, name.print, sizeof name.print);
-	mark = cell_arena_printf(cell_arena(s->call), "%u %s %s", name.number, print,
-				 status.node);
+	mark = name ? cell_arena_printf(cell_arena(s->call), "%s %s", name, status.node)
+		    : NULL;
 	if (!mark)
 		return no_memory(cell_error_slot(s->call), "a name");
 	return s->driver->ops->marks->put(s, KEY_MARK, mark);
@@ -164,6 +172,46 @@ bool driver_has_encrypted(const struct table_table *table)
 		if (table->columns[i].encrypted)
 			return true;
 	return false;
+}
+
+/* ---- for a deploy ---- */
+
+static bool is_unopened(struct driver_session *s, const struct driver_record *record)
+{
+	DRIVER_VIEW *view = NULL;
+
+	/* A cached view would count for health. */
+	if (driver_view_of(s->call, record, NULL, &view) || driver_bind(s, view))
+		return false;
+	return rows_check(s, view) == CELL_FAILED_PRECONDITION;
+}
+
+static int text_add(struct cell_call *call, size_t *n, const char *const **texts,
+		    const char *text)
+{
+	if (!text)
+		return no_memory(cell_error_slot(call), "a name");
+	return cell_append(call, *n, *texts, text);
+}
+
+int driver_keys_report(struct driver_session *s, const struct driver_record *records,
+		       size_t n, struct ops_node_keys *out)
+{
+	const struct seal *seal = s->driver->seal;
+	struct seal_name name;
+	int r = 0;
+
+	out->in_use = name_print(s->call, seal_in_use(seal));
+	if (!out->in_use)
+		return no_memory(cell_error_slot(s->call), "a name");
+	for (size_t i = 0; !r && (name = seal_name_at(seal, i)).number; i++)
+		r = text_add(s->call, &out->n_all, &out->all, name_print(s->call, name));
+	for (const struct driver_record *it = records; !r && it < records + n; it++)
+		if (driver_has_encrypted(it->table) && is_unopened(s, it))
+			r = text_add(s->call, &out->n_unopened, &out->unopened,
+				     cell_arena_printf(cell_arena(s->call), "%s/%s",
+						       it->store, it->name));
+	return r;
 }
 
 /* ---- health ---- */

@@ -55,6 +55,8 @@ struct seal_name seal_key_name(const struct seal_key *key);
 struct seal_name seal_in_use(const struct seal *seal);
 /* The key of that name, until SEAL changes; or NULL. */
 const struct seal_key *seal_find(const struct seal *seal, const struct seal_name *name);
+/* The name of the key with the index I; its number is 0 behind the last. */
+struct seal_name seal_name_at(const struct seal *seal, size_t i);
 uint32_t seal_oldest(const struct seal *seal);
 /* Add KEY, in place of one with its number; durable before it returns. */
 int seal_add(struct seal *seal, const struct seal_key *key, struct cell_error *err);
