@@ -158,11 +158,11 @@ remedy_works() {
 }
 
 @test "health names a shared table after the engine's restart, only where it is used" {
-	sed -i 's/::table\]\] item/::table(store = "common")]] memo/' shop/shop.c
+	sed -i 's/::table\]\] item/::table(shared = "all")]] memo/' shop/shop.c
 	cell -q build --fix -- -s
 	site_deploy -q --accept table.item
 	cell -q db delete "$database:shop/item" 1
-	cell -q db put "$database:common/memo" id=1 note=hello
+	cell -q db put "$database:all/memo" id=1 note=hello
 	rm "$(keys_of 1)" "$(keys_of 2)"
 	restart 2
 	restart 1
@@ -204,17 +204,20 @@ remedy_works() {
 @test "a deploy is refused until each node that may run the cell has its keys" {
 	rm "$(keys_of 2)"
 	restart 2
-	mesh_join 2
+	cell -q init --server "${ip[1]}"
+	servers_join 2
 	mesh_wait 2
+	until_so 30 servers_vote 2 2
+	servers_at 1
 	echo '[[cell::handler]] static int pong(struct cell_call *) { return 0; }' >>shop/shop.c
 	cell -q build --fix -- -s
 	run ! site_deploy
-	[[ $output == *'node2 lacks a key for shop/item, so nothing was changed'*"$advice"*'on node1'* ]]
+	[[ $output == *node2*' lacks a key for shop/item, so nothing was changed'*"$advice"*'on node1'* ]]
 
 	# Without rows, the key that would be used counts.
 	cell -q db delete "$database:shop/item" 1
 	run ! site_deploy
-	[[ $output == *'node2 lacks a key for shop/item'*"$advice"*'on node1'* ]]
+	[[ $output == *node2*' lacks a key for shop/item'*"$advice"*'on node1'* ]]
 	run ! cell call shop pong
 
 	keys_add 1 2
