@@ -423,3 +423,18 @@ db.val.insert_one({'_id': 2, 'age': 1, 'score': 1.5, 'st': 'a', 'x': Int64(2**53
 	cell db put odd id=1 n=2
 	[ "$(mongo_py "print(db.odd.find_one())")" = "{'_id': 1, 'n': 2, 'k': 5.0}" ]
 }
+
+@test "a changed number keeps its type if that holds it" {
+	mongo_py "one = Decimal128('1')
+db.stock.insert_many([{'_id': i, 'qty': n, 'n': n, 'cost': cost} for i, (n, cost) in
+    enumerate([(5.0, one), (5, 1), (Int64(5), Int64(1)), (5, one), (5, 1)], 1)])"
+	build '#include <cell/decimal.h>
+		struct [[mongo::table(external = true)]] stock { [[mongo::key, mongo::column("_id")]] int32_t id;
+		int64_t qty; double n; cell_decimal cost; };'
+	for id in 1 2 3 4; do cell db put stock id=$id qty=6 n=2 cost=7; done
+	cell db put stock id=5 qty=5000000000 n=2.5 cost=0.1
+	mongo_py "want = [(6.0, 2.0, Decimal128('7')), (6, 2, 7), (Int64(6), Int64(2), Int64(7)), (6, 2, Decimal128('7')),
+    (Int64(5000000000), 2.5, Decimal128('0.1'))]
+for doc, (qty, n, cost) in zip(db.stock.find().sort('_id'), want):
+    assert encode(doc) == encode(dict(doc, qty=qty, n=n, cost=cost)), doc"
+}

@@ -179,6 +179,16 @@ static bool is_list_of_numbers(const struct field *field)
 	       strcmp(field_type(field), "number") == 0;
 }
 
+/* Whether other programs may have stored the number in another type than ours. */
+static bool is_owners_number(const struct field *field, const struct value *value)
+{
+	if (!field->is_owners || field->form != FORM_PLAIN)
+		return false;
+	return value->kind == VALUE_INT || value->kind == VALUE_UINT ||
+	       value->kind == VALUE_DECIMAL ||
+	       (value->kind == VALUE_REAL && !isnan(value->real));
+}
+
 static bool has_plain_floats(const struct field *field)
 {
 	return field->column->type == TABLE_COLUMN_TYPE_FLOAT && field->form != FORM_SEALED;
@@ -194,6 +204,8 @@ bool document_needs_stored(const struct layout *layout, const struct value *befo
 			return true;
 		if (is_stored(layout, i, &before[i], &after[i]))
 			continue;
+		if (before[i].kind != VALUE_NULL && is_owners_number(field, &after[i]))
+			return true;
 		if (is_list_of_numbers(field) ||
 		    (has_plain_floats(field) && is_same(&before[i], &after[i])))
 			return true;
@@ -203,7 +215,7 @@ bool document_needs_stored(const struct layout *layout, const struct value *befo
 
 static int plain_store(bson_t *set, const struct field_change *change, struct cell_error *err)
 {
-	if (is_list_of_numbers(change->to) &&
+	if ((is_list_of_numbers(change->to) || is_owners_number(change->to, change->after)) &&
 	    change->from->column->type == change->to->column->type)
 		return field_merge(set, change, err);
 	return field_store(set, change->to, change->after, err);

@@ -23,6 +23,7 @@ struct field {
 	enum field_form form;
 	const struct cell_nested *shape; /* of FORM_NESTED */
 	bool is_indexed;
+	bool is_owners;   /* other programs have made the collection */
 	bool is_required; /* by the owner's validator; so NULL is a null */
 };
 

@@ -5,9 +5,11 @@
 #include "path.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/decimal_real.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/merge.h>
+#include <inttypes.h>
 #include <math.h>
 #include <sodium.h>
 
@@ -64,6 +66,22 @@ static bool below_read(struct merge_node *node, unsigned depth, struct cell_aren
 
 /* ---- a changed value keeps the stored type, if that can hold it ---- */
 
+static bool decimal_make(bson_value_t *value)
+{
+	char text[CELL_DECIMAL_TEXT_SIZE];
+	cell_decimal decimal;
+
+	if (value->value_type == BSON_TYPE_INT32)
+		(void)snprintf(text, sizeof text, "%" PRId32, value->value.v_int32);
+	else if (value->value_type == BSON_TYPE_INT64)
+		(void)snprintf(text, sizeof text, "%" PRId64, value->value.v_int64);
+	else if (decimal_from_real(value->value.v_double, &decimal) == 0)
+		(void)cell_decimal_format(decimal, text);
+	else
+		return false;
+	return bson_decimal128_from_string(text, &value->value.v_decimal128);
+}
+
 static bool number_convert(bson_value_t *value, bson_type_t type)
 {
 	const bool is_real = value->value_type == BSON_TYPE_DOUBLE;
@@ -71,6 +89,8 @@ static bool number_convert(bson_value_t *value, bson_type_t type)
 							     : value->value.v_int64;
 	const double real = is_real ? value->value.v_double : (double)whole;
 
+	if (type == BSON_TYPE_DECIMAL128)
+		return decimal_make(value);
 	/* Below 2^53, each type has all whole numbers. */
 	if (!(fabs(real) < 0x1p53) || real != (double)(int64_t)real ||
 	    (real == 0 && signbit(real)))
@@ -85,6 +105,21 @@ static bool number_convert(bson_value_t *value, bson_type_t type)
 	else
 		return false;
 	return true;
+}
+
+static bool decimal_convert(bson_value_t *value, bson_type_t type)
+{
+	char text[BSON_DECIMAL128_STRING];
+	cell_decimal decimal;
+	double real;
+
+	bson_decimal128_to_string(&value->value.v_decimal128, text);
+	real = strtod(text, NULL);
+	if (type == BSON_TYPE_DECIMAL128 || cell_decimal_parse(text, &decimal) < 0 ||
+	    !(fabs(real) < 0x1p53) || !field_decimal_is_real(text, real))
+		return false;
+	*value = (bson_value_t){ .value_type = BSON_TYPE_DOUBLE, .value.v_double = real };
+	return type == BSON_TYPE_DOUBLE || number_convert(value, type);
 }
 
 static bool binary_convert(bson_value_t *value, const bson_value_t *model,
@@ -143,6 +178,8 @@ static bson_value_t value_convert(const bson_value_t *value, const bson_value_t 
 
 	if (value->value_type == BSON_TYPE_UTF8)
 		fits = text_convert(&converted, model, arena);
+	else if (value->value_type == BSON_TYPE_DECIMAL128)
+		fits = decimal_convert(&converted, model->value_type);
 	else if (value->value_type == BSON_TYPE_INT32 ||
 		 value->value_type == BSON_TYPE_INT64 ||
 		 value->value_type == BSON_TYPE_DOUBLE)

@@ -1,4 +1,5 @@
-/* Changes a list or a nested field, and keeps all that the program has not changed. Pure. */
+/* Changes a number, a list or a nested field, and keeps all that the program has not changed.
+ * Pure. */
 #pragma once
 
 #include "field.h"
