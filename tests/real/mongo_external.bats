@@ -438,3 +438,18 @@ db.stock.insert_many([{'_id': i, 'qty': n, 'n': n, 'cost': cost} for i, (n, cost
 for doc, (qty, n, cost) in zip(db.stock.find().sort('_id'), want):
     assert encode(doc) == encode(dict(doc, qty=qty, n=n, cost=cost)), doc"
 }
+
+@test "a nested string is no number, unless Cell has stored it" {
+	mongo_py "db.site.insert_one({'_id': 1, 'at': {'zip': 1}})"
+	part='struct at { int32_t zip; bool on; double x; uint64_t big; };'
+	build "$part"'struct [[mongo::table(external = true)]] site { [[mongo::key, mongo::column("_id")]] int32_t id; struct at at; };'
+	for field in "zip '00100'" "on 'true'" "x '1.5'" "big '7'" "zip ObjectId('0' * 24)"; do
+		mongo_py "db.site.replace_one({}, {'at': {'${field%% *}': ${field#* }}})"
+		run ! cell db get site 1
+		[[ $output == *"field 'at.${field%% *}' has a"*" that does not fit "* ]]
+	done
+	build "$part"'struct [[mongo::table]] own { [[mongo::key]] int32_t id; struct at at; };'
+	cell db put own id=1 'at={"x":"-Infinity","big":"18446744073709551615"}'
+	[ "$(mongo_py "print(db.own.find_one()['at'])")" = "{'zip': 0, 'on': False, 'x': '-Infinity', 'big': '18446744073709551615'}" ]
+	[[ $(cell db get own 1 --json) == *-Infinity*18446744073709551615* ]]
+}

@@ -1,5 +1,7 @@
 #include "field_exact.h"
 
+#include "nested_type.h"
+
 #include <cell/internal/decimal_real.h>
 #include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested_json.h>
@@ -137,17 +139,6 @@ bool field_integer_loses_digits(const bson_iter_t *at, bool is_float)
 	return BSON_ITER_HOLDS_INT(at) && (real >= 0x1p63 || (int64_t)real != whole);
 }
 
-/* The entry of MEMBER for INNER, which is within AT; or NULL. */
-static const struct cell_nested *member_below(const bson_iter_t *at, const bson_iter_t *inner,
-					      const struct cell_nested *member)
-{
-	if (BSON_ITER_HOLDS_ARRAY(at))
-		return member;
-	if (member->form == CELL_NESTED_MAP)
-		return nested_find(member, "value");
-	return nested_find(member, bson_iter_key(inner));
-}
-
 bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member)
 {
 	char text[BSON_DECIMAL128_STRING];
@@ -167,7 +158,7 @@ bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *
 	if (!bson_iter_recurse(at, &inner))
 		return false;
 	while (bson_iter_next(&inner)) {
-		const struct cell_nested *below = member_below(at, &inner, member);
+		const struct cell_nested *below = nested_member_below(at, &inner, member);
 
 		if (below && field_nested_loses_digits(&inner, below))
 			return true;
@@ -197,7 +188,7 @@ static bool nested_float_rounds(const bson_iter_t *at, const struct cell_nested 
 		return member->kind == CELL_COLUMN_FLOAT && !float_holds(real_of(at)) &&
 		       !float_shows(real_of(at));
 	while (bson_iter_next(&inner)) {
-		const struct cell_nested *below = member_below(at, &inner, member);
+		const struct cell_nested *below = nested_member_below(at, &inner, member);
 
 		if (below && nested_float_rounds(&inner, below))
 			return true;

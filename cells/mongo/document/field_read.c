@@ -3,6 +3,7 @@
 
 #include "field_exact.h"
 #include "nested.h"
+#include "nested_type.h"
 
 #include <cell/codec.h>
 #include <cell/internal/memory.h>
@@ -292,6 +293,27 @@ static int exact_read(const bson_iter_t *at, const struct field *field, struct v
 	return r ? unfit(at, field, arena, err) : 0;
 }
 
+static int nested_checked_read(const bson_iter_t *at, const struct field *field,
+			       struct value *ret, struct cell_arena *arena,
+			       struct cell_error *err)
+{
+	bson_type_t type;
+	const struct cell_nested *member = nested_type_find_unfit(at, field->shape, &type);
+
+	if (member)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "field '%s' has %s that does not fit %s",
+				 nested_member_path(field, member, arena), type_print(type),
+				 nested_type_wanted(member));
+	if (field_nested_loses_digits(at, field->shape))
+		return cell_fail(
+			err, CELL_FAILED_PRECONDITION,
+			"field '%s' has a decimal that does not fit a double, or such "
+			"an integer; make that member a const char * or an int64_t",
+			field->name);
+	return nested_field_read(at, field, ret, arena, err);
+}
+
 int field_read(const bson_iter_t *at, const struct field *field, struct value *ret,
 	       struct cell_arena *arena, struct cell_error *err)
 {
@@ -302,14 +324,8 @@ int field_read(const bson_iter_t *at, const struct field *field, struct value *r
 		return binary_read(at, field, ret) ? 0 : unfit(at, field, arena, err);
 	if (field_is_exact(field))
 		return exact_read(at, field, ret, arena, err);
-	if (field->form == FORM_NESTED && field_nested_loses_digits(at, field->shape))
-		return cell_fail(
-			err, CELL_FAILED_PRECONDITION,
-			"field '%s' has a decimal that does not fit a double, or such "
-			"an integer; make that member a const char * or an int64_t",
-			field->name);
 	if (field->form == FORM_NESTED)
-		return nested_field_read(at, field, ret, arena, err);
+		return nested_checked_read(at, field, ret, arena, err);
 	if (field->column->repeated)
 		return list_read(at, field, ret, arena, err);
 	return item_read(at, field, ret, arena, err);
