@@ -423,3 +423,33 @@ db.val.insert_one({'_id': 2, 'age': 1, 'score': 1.5, 'st': 'a', 'x': Int64(2**53
 	cell db put odd id=1 n=2
 	[ "$(mongo_py "print(db.odd.find_one())")" = "{'_id': 1, 'n': 2, 'k': 5.0}" ]
 }
+
+@test "a changed number keeps its type if that holds it" {
+	mongo_py "one = Decimal128('1')
+db.stock.insert_many([{'_id': i, 'qty': n, 'n': n, 'cost': cost} for i, (n, cost) in
+    enumerate([(5.0, one), (5, 1), (Int64(5), Int64(1)), (5, one), (5, 1)], 1)])"
+	build '#include <cell/decimal.h>
+		struct [[mongo::table(external = true)]] stock { [[mongo::key, mongo::column("_id")]] int32_t id;
+		int64_t qty; double n; cell_decimal cost; };'
+	for id in 1 2 3 4; do cell db put stock id=$id qty=6 n=2 cost=7; done
+	cell db put stock id=5 qty=5000000000 n=2.5 cost=0.1
+	mongo_py "want = [(6.0, 2.0, Decimal128('7')), (6, 2, 7), (Int64(6), Int64(2), Int64(7)), (6, 2, Decimal128('7')),
+    (Int64(5000000000), 2.5, Decimal128('0.1'))]
+for doc, (qty, n, cost) in zip(db.stock.find().sort('_id'), want):
+    assert encode(doc) == encode(dict(doc, qty=qty, n=n, cost=cost)), doc"
+}
+
+@test "a nested string is no number, unless Cell has stored it" {
+	mongo_py "db.site.insert_one({'_id': 1, 'at': {'zip': 1}})"
+	part='struct at { int32_t zip; bool on; double x; uint64_t big; };'
+	build "$part"'struct [[mongo::table(external = true)]] site { [[mongo::key, mongo::column("_id")]] int32_t id; struct at at; };'
+	for field in "zip '00100'" "on 'true'" "x '1.5'" "big '7'" "zip ObjectId('0' * 24)"; do
+		mongo_py "db.site.replace_one({}, {'at': {'${field%% *}': ${field#* }}})"
+		run ! cell db get site 1
+		[[ $output == *"field 'at.${field%% *}' has a"*" that does not fit "* ]]
+	done
+	build "$part"'struct [[mongo::table]] own { [[mongo::key]] int32_t id; struct at at; };'
+	cell db put own id=1 'at={"x":"-Infinity","big":"18446744073709551615"}'
+	[ "$(mongo_py "print(db.own.find_one()['at'])")" = "{'zip': 0, 'on': False, 'x': '-Infinity', 'big': '18446744073709551615'}" ]
+	[[ $(cell db get own 1 --json) == *-Infinity*18446744073709551615* ]]
+}
