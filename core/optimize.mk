@@ -96,6 +96,11 @@ SMALL_SOURCES += $(wildcard core/compiler/libcellgen/*.c)
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal)
 # These send the steps of a transaction, and wait for PostgreSQL.
 SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/pg rpc/attempt rpc/commit rpc/group rpc/lone rpc/trip_read rpc/trip_write)
+# These serve a tap, a migration or a caller that waits its turn.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,migrate_shared tapped turns)
+# These run once for a request, which then waits for a database.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key by_key_read commit query reading request) \
+	cells/postgres/rpc/batch.c cells/postgres/pg/statement.c
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
