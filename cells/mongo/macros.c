@@ -41,6 +41,9 @@ const struct cell_macro mongo_macros[] = {
 	{ .name = "date",
 	  .places = ON_MEMBER,
 	  .doc = "A BSON date, which has whole milliseconds." },
+	{ .name = "decimal",
+	  .places = ON_MEMBER,
+	  .doc = "A Decimal128 in a nested struct, as text." },
 	{ .name = "time",
 	  .places = ON_MEMBER,
 	  .arguments = time_form_arguments,
@@ -87,6 +90,12 @@ int macros_native(struct cell_macro_work *work, const struct macro_member *membe
 						 member->name, forms[i].member);
 		column->native = forms[i].macro;
 	}
+	at = attribute_of(member, "decimal");
+	if (at)
+		return cell_macro_refuse(
+			work, at, NULL,
+			"'%s' is not in a nested struct; remove the attribute, and make it a cell_decimal",
+			member->name);
 	if (time_form_read(work, member, "mongo", column) < 0)
 		return CELL_INVALID_ARGUMENT;
 	at = attribute_of(member, "field");

@@ -192,7 +192,7 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 	}
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
 		view->columns[i].is_date = layout->fields[i].form == FORM_DATE;
-		layout->fields[i].is_owners = view->is_adopted || view->is_external;
+		layout->fields[i].is_owners |= view->is_adopted;
 		layout->fields[i].column = float_column(view, i);
 	}
 	if (r || !view->is_external)

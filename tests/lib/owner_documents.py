@@ -1,6 +1,6 @@
 """Random documents of an owner, each with one change through Cell.
 
-usage: owner_documents.py mongo URI | postgres | sqlite FILE   fill|change
+usage: owner_documents.py mongo URI | postgres | sqlite FILE   fill|change|insert
 
 The result must be the same bytes as the owner's own change, or a refusal that changes nothing.
 The table `doc` has the structs of owner_documents.h. SEED and DOCUMENTS change the run.
@@ -20,8 +20,10 @@ COUNT = int(os.environ.get("DOCUMENTS", "100"))
 
 # A dict is a struct, a list a list, and a tuple a map. "?" marks an optional member.
 ITEM = {"sku": "text", "n": "int", "note": "text?", "sizes": ["real"]}
-HOME = {"city": "text", "zip": "int", "area": "real", "floor": "int?",
-        "door": {"side": "text", "width": "int"}, "rooms": [ITEM], "stock": (ITEM,)}
+HOME = {"city": "text", "zip": "int32", "area": "real", "floor": "int32?",
+        "door": {"side": "text", "width": "int32"}, "rooms": [ITEM], "stock": (ITEM,)}
+# Only MongoDB has these types, and `insert`.
+SALE = {"by": "id", "at": "time", "cost": "decimal"}
 COLUMNS = {"home": HOME, "items": [ITEM]}
 
 # pymongo draws from the shared generator.
@@ -30,7 +32,7 @@ fresh = itertools.count(100)
 
 
 class Mongo:
-    columns = dict(COLUMNS, sums=["real"])
+    columns = dict(COLUMNS, sums=["real"], sales=[SALE])
 
     def __init__(self, uri):
         import bson
@@ -47,8 +49,24 @@ class Mongo:
         self.db.doc.insert_many(docs)
         self.db.twin.insert_many(docs)
 
-    def number(self, value, types):
-        return types.pop()(value) if len(types) == 1 else self.bson.Int64(value)
+    def number(self, value, types, shape="int"):
+        if len(types) == 1:
+            return types.pop()(value)
+        return {"int": self.bson.Int64, "int32": int, "real": float}[shape.rstrip("?")](value)
+
+    def native(self, shape):
+        """A new value as it is stored, and as the program has it."""
+        n = next(fresh)
+        if shape == "id":
+            return self.bson.ObjectId("%024x" % n), "%024x" % n
+        if shape == "decimal":
+            return self.bson.Decimal128("%d.10" % n), "%d.10" % n
+        time = datetime.datetime(2020, 1, 1) + datetime.timedelta(milliseconds=1001 * n)
+        return time, time.isoformat() + "Z"
+
+    def sale(self):
+        values = {name: self.native(shape) for name, shape in SALE.items()}
+        return [{name: pair[i] for name, pair in values.items()} for i in (0, 1)]
 
     def stored(self):
         return [doc.raw for doc in self.raw.doc.find().sort("_id")]
@@ -79,7 +97,7 @@ class Json:
         self.run("INSERT INTO doc VALUES " + ",".join(
             "(%d, '%s', '%s')" % (doc["_id"], *self.wanted(doc, None)) for doc in docs))
 
-    def number(self, value, types):
+    def number(self, value, types, shape="int"):
         return value
 
     def stored(self):
@@ -123,6 +141,8 @@ def generate(shape, has_unknown):
         if has_unknown and random.random() < 0.5:
             pairs.append(("secret", random.choice(engine.unknown)))
         return dict(random.sample(pairs, len(pairs)))
+    if shape in SALE.values():
+        return engine.native(shape)[0]
     if shape.startswith("text"):
         return random.choice(engine.texts)
     return random.choice(engine.numbers + [float] * (shape == "real"))(random.randrange(3))
@@ -168,9 +188,11 @@ class Change:
             del stored[key], seen[key]
         elif shape.startswith("text"):
             stored[key] = seen[key] = "t%d" % next(fresh)
+        elif shape in SALE.values():
+            stored[key], seen[key] = engine.native(shape)
         else:
             seen[key] = next(fresh)
-            stored[key] = engine.number(seen[key], {type(old)} - {type(None)})
+            stored[key] = engine.number(seen[key], {type(old)} - {type(None)}, shape)
 
     def inside(self, shape, stored, seen):
         if isinstance(shape, list):
@@ -211,6 +233,10 @@ class Change:
             seen.insert(i, n + 0.5)
             stored.insert(i, n + 0.5)
             return
+        if shape is SALE:
+            for items, item in zip((stored, seen), engine.sale()):
+                items.insert(i, item)
+            return
         # Only a long holds this, whatever types the other items have.
         n += 2 ** 60
         seen.insert(i, {"sku": "new", "n": n, "sizes": []})
@@ -240,10 +266,24 @@ def change_all(docs):
     assert 0 < refused < COUNT / 3, refused
 
 
+def insert_all():
+    """New documents have no stored values to take their types from."""
+    for key in range(COUNT, COUNT + 20):
+        sales = [engine.sale() for _ in range(random.randrange(1, 4))]
+        home = {"city": "a", "zip": key, "area": 2.0, "door": {"side": "b", "width": 1}, "rooms": [], "stock": {}}
+        row = {"id": key, "home": home, "items": [], "sums": [], "sales": [seen for _, seen in sales]}
+        subprocess.run(["cell", "db", "put", "doc"], input=json.dumps(row), text=True, check=True)
+        want = {"_id": key, "home": home, "items": [], "sums": [], "sales": [stored for stored, _ in sales]}
+        got = engine.raw.doc.find_one(key).raw
+        assert got == engine.bson.encode(want), "wanted %r\nstored %s" % (want, engine.show(got))
+
+
 engine = {"mongo": Mongo, "postgres": Postgres, "sqlite": Sqlite}[sys.argv[1]](*sys.argv[2:-1])
 documents = [dict(_id=i, **{name: generate(shape, i % 2) for name, shape in engine.columns.items()})
              for i in range(COUNT)]
 if sys.argv[-1] == "fill":
     engine.fill(documents)
+elif sys.argv[-1] == "insert":
+    insert_all()
 else:
     change_all(documents)

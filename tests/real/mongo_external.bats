@@ -102,10 +102,13 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	[[ $output == *'two structs for the collection a b'* ]]
 }
 
-@test "a nested member has no form of its own" {
-	run ! build 'struct item { [[mongo::object_id]] const char *product; };
+@test "a nested member takes no attribute that would do nothing" {
+	run ! build 'struct item { [[mongo::field("p")]] const char *product; };
 		struct [[mongo::table]] cart { [[mongo::key]] int64_t id; struct item item; };'
-	[[ $output == *"'item.product' has mongo::object_id"* ]]
+	[[ $output == *"'item.product' has mongo::field"* ]]
+	run ! build 'struct item { [[mongo::object_id]] int32_t product; };
+		struct [[mongo::table]] cart { [[mongo::key]] int64_t id; struct item item; };'
+	[[ $output == *"'item.product' must be a const char *"* ]]
 }
 
 @test "an adopted collection numbers past other writers" {
@@ -363,9 +366,12 @@ sys.stdout.buffer.write(bson.encode(dict(json_util.loads(sys.stdin.read()), coll
 	documents fill
 	cp "$CELL_TOP/tests/lib/owner_documents.h" .
 	build '#include "owner_documents.h"
+		struct sale { [[mongo::object_id]] const char *by; cell_time at; [[mongo::decimal]] const char *cost; };
 		struct [[mongo::table(external = true)]] doc { [[mongo::key, mongo::column("_id")]] int32_t id;
-			struct home home; size_t n_items; const struct item *items; size_t n_sums; const double *sums; };'
+			struct home home; size_t n_items; const struct item *items; size_t n_sums; const double *sums;
+			size_t n_sales; const struct sale *sales; };'
 	documents change
+	documents insert
 }
 
 @test "pulled nested structs let a program edit, replace and remove items" {
@@ -452,4 +458,49 @@ for doc, (qty, n, cost) in zip(db.stock.find().sort('_id'), want):
 	cell db put own id=1 'at={"x":"-Infinity","big":"18446744073709551615"}'
 	[ "$(mongo_py "print(db.own.find_one()['at'])")" = "{'zip': 0, 'on': False, 'x': '-Infinity', 'big': '18446744073709551615'}" ]
 	[[ $(cell db get own 1 --json) == *-Infinity*18446744073709551615* ]]
+}
+
+@test "new nested values get the owner's types" {
+	start="import datetime
+item = {'prod': ObjectId('ab' * 12), 'at': datetime.datetime(2020, 1, 1), 'd': Decimal128('1.10'), 'n': 1, 'x': 2.0, 'raw': b'1'}
+def full(i): return {'_id': i, 'items': [item], 'ship': item}"
+	mongo_py "$start
+db.carts.insert_many([full(1), {'_id': 2, 'items': [], 'ship': {}}])"
+	cell mongo pull carts >tables.h
+	build '#include "tables.h"' 'struct carts c; if (carts_get(call, 1, &c)) return 1;
+		c.id = 2; err = carts_put(call, &c); c.id = 3; err = err ?: carts_insert(call, &c);'
+	./shop
+	row=$(cell db get carts 1 --json)
+	cell db delete carts 1
+	cell db put carts <<<"$row"
+	run ! cell db put carts <<<"${row/abab/ABAB}"
+	[[ $output == *'items.prod: an ObjectId is 24'* ]]
+	run ! cell db put carts id=4 'items=[{"prod":'"$ada"',"d":"much"}]'
+	[[ $output == *'items.d: expected a number'* ]]
+	mongo_py "$start
+docs = list(db.carts.find().sort('_id'))
+assert list(map(encode, docs)) == [encode(full(i)) for i in (1, 2, 3)], docs"
+}
+
+@test "a build refuses a nested member that would write another type" {
+	mongo_py "import datetime
+for name in 'seen', 'taken': db[name].insert_one({'_id': 1, 'ship': {'by': ObjectId('ab' * 12), 'day': '2020-01-01T00:00:00Z'}})"
+	seen='struct [[mongo::table(external = true)]] seen { [[mongo::key, mongo::column("_id")]] int32_t id; struct ship ship; };'
+	taken='struct [[mongo::table]] taken { [[mongo::key]] int32_t id; struct ship ship; };'
+	for table in "$seen" "$taken"; do
+		run ! build "struct ship { const char *by; }; $table"
+		[[ $output == *"'ship.by'"*'has ObjectIds'*'with mongo::object_id'* ]]
+		run ! build "struct ship { cell_time day; }; $table"
+		[[ $output == *"'ship.day'"*'has strings'* ]]
+	done
+	build "struct ship { [[mongo::object_id]] const char *by; }; $taken"
+	cell db put taken id=2 'ship={"by":'"$ada"'}'
+	[ "$(mongo_py "print(db.taken.count_documents({'ship.by': ObjectId('ab' * 12)}))")" = 2 ]
+
+	own='struct [[mongo::table]] own { [[mongo::key]] int32_t id; struct ship ship; };'
+	build "struct ship { const char *by; cell_time at; }; $own"
+	cell db put own id=1 'ship={"by":'"$ada"',"at":"2020-01-01T00:00:00.000001Z"}'
+	[[ $(mongo_py "print(db.own.find_one())") == *"'by': 'abab"*"'at': '2020-01-01T00:00:00.000001Z'"* ]]
+	run ! build "struct ship { [[mongo::object_id]] const char *by; cell_time at; }; $own"
+	[[ $output == *"'ship.by'"*'has strings'* ]]
 }

@@ -2,6 +2,7 @@
 
 #include "field_exact.h"
 #include "merge.h"
+#include "nested.h"
 
 #include <cell/internal/memory.h>
 #include <cell/internal/table/float_member.h>
@@ -137,7 +138,8 @@ static int field_store(bson_t *doc, const struct field *field, const struct valu
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "%s: an indexed column cannot be NaN in MongoDB",
 				 field->column->name);
-	return field_append(doc, field->name, field, value, err);
+	return field_append(doc, field->name, field, value, err)
+		       ?: nested_write_check(doc, field, err);
 }
 
 int document_write(bson_t *doc, const struct layout *layout, const struct value *row,
@@ -278,7 +280,8 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 						.is_adopted = to->is_adopted };
 		if (field->form == FORM_NESTED) {
 			if (is_moved || !value_equal(&before[old], &after[i]))
-				r = field_merge(set, &change, err);
+				r = field_merge(set, &change, err)
+					    ?: nested_write_check(set, field, err);
 		} else if (is_moved ||
 			   !is_stored(from, (size_t)old, &before[old], &after[i])) {
 			r = change_store(set, &change, &to->schema->columns[i], err);

@@ -44,7 +44,8 @@ struct field field_of(const struct schema *schema, size_t i)
 	struct field field = { .name = column->name,
 			       .column = column,
 			       .shape = schema->columns[i].nested,
-			       .is_indexed = is_indexed(schema, i) };
+			       .is_indexed = is_indexed(schema, i),
+			       .is_owners = table_is_external(schema->told) };
 
 	field.form = form_of(column, field.is_indexed);
 	if (table_is_external(schema->told))
@@ -178,7 +179,7 @@ static bool value_append(bson_t *doc, const char *key, const struct field *field
 	if (field->form == FORM_OBJECT_ID)
 		return object_id_append(doc, key, value);
 	if (field->form == FORM_NESTED)
-		return nested_append(doc, key, value);
+		return nested_append(doc, key, field, value);
 	return bytes_append(doc, key, field->form, value);
 }
 

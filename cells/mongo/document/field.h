@@ -2,6 +2,7 @@
 #pragma once
 
 #include <bson/bson.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/schema.h>
 
 #define FIELD_ID "_id"

@@ -309,7 +309,7 @@ static int nested_checked_read(const bson_iter_t *at, const struct field *field,
 		return cell_fail(
 			err, CELL_FAILED_PRECONDITION,
 			"field '%s' has a decimal that does not fit a double, or such "
-			"an integer; make that member a const char * or an int64_t",
+			"an integer; make that member a const char * with mongo::decimal, or an int64_t",
 			field->name);
 	return nested_field_read(at, field, ret, arena, err);
 }

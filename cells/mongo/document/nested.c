@@ -1,6 +1,8 @@
 /* libbson's own JSON is of no use here: it gives keys such as "$date" a meaning. */
 #include "nested.h"
 
+#include "convert.h"
+#include "nested_type.h"
 #include "path.h"
 
 #include <cell/internal/memory.h>
@@ -12,9 +14,24 @@
 
 /* ---- to BSON ---- */
 
-static bool json_append(bson_t *doc, const char *key, json_t *json);
+/* Where a JSON value belongs. */
+struct place {
+	const struct field *field;
+	const struct cell_nested *member; /* NULL if the shape has none */
+};
 
-static bool members_append(bson_t *doc, const char *key, json_t *json)
+static bool json_append(bson_t *doc, const char *key, json_t *json, struct place place);
+
+static struct place place_below(struct place place, const char *name)
+{
+	if (place.member)
+		place.member =
+			nested_find(place.member,
+				    place.member->form == CELL_NESTED_MAP ? "value" : name);
+	return place;
+}
+
+static bool members_append(bson_t *doc, const char *key, json_t *json, struct place place)
 {
 	cell_cleanup(doc_freep) bson_t *inner = bson_new();
 	const char *name;
@@ -23,39 +40,106 @@ static bool members_append(bson_t *doc, const char *key, json_t *json)
 
 	if (json_is_array(json)) {
 		json_array_foreach(json, i, member) {
-			if (!json_append(inner, DOC_INDEX(i), member))
+			if (!json_append(inner, DOC_INDEX(i), member, place))
 				return false;
 		}
 		return BSON_APPEND_ARRAY(doc, key, inner);
 	}
 	json_object_foreach(json, name, member) {
-		if (!json_append(inner, name, member))
+		if (!json_append(inner, name, member, place_below(place, name)))
 			return false;
 	}
 	return BSON_APPEND_DOCUMENT(doc, key, inner);
 }
 
-static bool json_append(bson_t *doc, const char *key, json_t *json)
+/* The type of a new value of MEMBER in an owner's collection; BSON_TYPE_EOD: that of JSON. */
+static bson_type_t owners_type(const struct cell_nested *member, json_t *json)
 {
-	switch (json_typeof(json)) {
-	case JSON_OBJECT:
-	case JSON_ARRAY: return members_append(doc, key, json);
-	case JSON_STRING: return BSON_APPEND_UTF8(doc, key, json_string_value(json));
-	case JSON_INTEGER: return BSON_APPEND_INT64(doc, key, json_integer_value(json));
-	case JSON_REAL: return BSON_APPEND_DOUBLE(doc, key, json_real_value(json));
-	case JSON_TRUE:
-	case JSON_FALSE: return BSON_APPEND_BOOL(doc, key, json_is_true(json));
-	case JSON_NULL: break;
+	switch (member->kind) {
+	case CELL_COLUMN_INT32: return BSON_TYPE_INT32;
+	case CELL_COLUMN_UINT64:
+		return json_is_string(json) ? BSON_TYPE_DECIMAL128 : BSON_TYPE_EOD;
+	case CELL_COLUMN_FLOAT:
+	case CELL_COLUMN_DOUBLE: return BSON_TYPE_DOUBLE;
+	case CELL_COLUMN_BYTES:
+	case CELL_COLUMN_BLOCK: return BSON_TYPE_BINARY;
+	case CELL_NESTED_TIME: return BSON_TYPE_DATE_TIME;
+	default: return BSON_TYPE_EOD;
 	}
-	return BSON_APPEND_NULL(doc, key);
 }
 
-bool nested_append(bson_t *doc, const char *key, const struct value *value)
+static bson_type_t type_at(struct place place, json_t *json)
+{
+	if (!place.member)
+		return BSON_TYPE_EOD;
+	if (nested_native_of(place.member) == NESTED_NATIVE_OBJECT_ID)
+		return BSON_TYPE_OID;
+	if (nested_native_of(place.member) == NESTED_NATIVE_DECIMAL)
+		return BSON_TYPE_DECIMAL128;
+	return place.field->is_owners ? owners_type(place.member, json) : BSON_TYPE_EOD;
+}
+
+static bool scalar_append(bson_t *doc, const char *key, bson_value_t value, bson_type_t type)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+
+	/* It reads as the same number, also above 2^53. */
+	if (value.value_type == BSON_TYPE_INT64 && type == BSON_TYPE_DOUBLE)
+		return BSON_APPEND_DOUBLE(doc, key, (double)value.value.v_int64);
+	value = convert_value(&value, &(bson_value_t){ .value_type = type }, &scratch);
+	return BSON_APPEND_VALUE(doc, key, &value);
+}
+
+static bool json_append(bson_t *doc, const char *key, json_t *json, struct place place)
+{
+	bson_value_t value = { 0 };
+
+	switch (json_typeof(json)) {
+	case JSON_OBJECT:
+	case JSON_ARRAY: return members_append(doc, key, json, place);
+	case JSON_TRUE:
+	case JSON_FALSE: return BSON_APPEND_BOOL(doc, key, json_is_true(json));
+	case JSON_NULL: return BSON_APPEND_NULL(doc, key);
+	case JSON_REAL: return BSON_APPEND_DOUBLE(doc, key, json_real_value(json));
+	case JSON_INTEGER:
+		value.value_type = BSON_TYPE_INT64;
+		value.value.v_int64 = json_integer_value(json);
+		break;
+	case JSON_STRING:
+		value.value_type = BSON_TYPE_UTF8;
+		value.value.v_utf8.str = (char *)json_string_value(json);
+		value.value.v_utf8.len = (uint32_t)json_string_length(json);
+		break;
+	}
+	return scalar_append(doc, key, value, type_at(place, json));
+}
+
+bool nested_append(bson_t *doc, const char *key, const struct field *field,
+		   const struct value *value)
 {
 	json_auto_t *json =
 		json_loadb((const char *)value->bytes, value->len, JSON_DECODE_ANY, NULL);
 
-	return json && json_append(doc, key, json);
+	return json && json_append(doc, key, json,
+				   (struct place){ .field = field, .member = field->shape });
+}
+
+int nested_write_check(const bson_t *doc, const struct field *field, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct cell_nested *member = NULL;
+	bson_type_t type;
+	bson_iter_t at;
+
+	if (field->form == FORM_NESTED && doc_find(doc, field->name, &at))
+		member = nested_type_find_unfit(&at, field->shape, &type);
+	if (!member)
+		return 0;
+	return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: %s",
+			 nested_member_path(field, member, &scratch),
+			 nested_native_of(member) == NESTED_NATIVE_OBJECT_ID
+				 ? "an ObjectId is 24 hexadecimal digits in lower case"
+				 : "expected a number with at most 34 digits");
 }
 
 /* ---- from BSON ---- */

@@ -27,6 +27,10 @@ const char *nested_member_path(const struct field *field, const struct cell_nest
 
 const char *nested_type_wanted(const struct cell_nested *member)
 {
+	if (nested_native_of(member) == NESTED_NATIVE_OBJECT_ID)
+		return "objectId";
+	if (nested_native_of(member) == NESTED_NATIVE_DECIMAL)
+		return "decimal";
 	switch (member->kind) {
 	case CELL_COLUMN_BOOL: return "bool";
 	case CELL_COLUMN_INT32: return "int32";
@@ -53,6 +57,10 @@ static bool is_quoted_number(const bson_iter_t *at, unsigned kind)
 
 static bool scalar_fits(const bson_iter_t *at, const struct cell_nested *member)
 {
+	if (nested_native_of(member) == NESTED_NATIVE_OBJECT_ID)
+		return BSON_ITER_HOLDS_OID(at);
+	if (nested_native_of(member) == NESTED_NATIVE_DECIMAL)
+		return BSON_ITER_HOLDS_DECIMAL128(at);
 	switch (member->kind) {
 	case CELL_COLUMN_BOOL: return BSON_ITER_HOLDS_BOOL(at);
 	case CELL_COLUMN_INT32:

@@ -7,6 +7,7 @@
  */
 #include "claim.h"
 #include "collection.h"
+#include "nested_types.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/driver/provision.h>
@@ -126,17 +127,25 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 	bool changes = will_change(p, table), repairs = false;
 	cell_cleanup(schema_freep) struct schema *declared = NULL;
 	struct layout after;
-	int r = changes ? 0 : needs_repair(p->session->connection, table, &repairs);
+	const char *collection =
+		catalog_collection(&state->catalog, was->store, was->name, arena);
+	int r;
 
+	if (!collection)
+		return no_memory(cell_error_slot(p->call), "a migration");
+	r = nested_types_check(p, collection);
+	if (r)
+		return r;
+	if (!changes)
+		r = needs_repair(p->session->connection, table, &repairs);
 	if (!changes && !repairs)
 		return r;
 	*plan = (struct plan){
-		.collection =
-			catalog_collection(&state->catalog, was->store, was->name, arena),
+		.collection = collection,
 		.version = table ? table->version : 0,
 		.is_adopted = p->is_adopted,
 	};
-	if (!plan->collection || layout_init(&after, p->after, "", arena, NULL))
+	if (layout_init(&after, p->after, "", arena, NULL))
 		return no_memory(cell_error_slot(p->call), "a migration");
 	state->has_changes = true;
 	if (!changes)

@@ -33,7 +33,7 @@ struct cell_nested {
 	uint8_t form;       /* enum cell_nested_form */
 	uint8_t kind;
 	uint16_t n_below; /* the entries that it contains */
-	int32_t number;   /* the length of an array, or the value of an enumerator */
+	int32_t number;   /* of an array: its length; an enumerator: value; a text: type */
 	uint32_t size;    /* of one value, in bytes */
 	uint32_t offset, has_offset, count_offset; /* in the struct that has the member */
 };

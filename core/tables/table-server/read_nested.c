@@ -163,6 +163,8 @@ static int check_names(struct nesting *n, const struct parent *self,
 			return refuse(n, path_of(n, self, gone),
 				      "is renamed or dropped, but its name is still in use");
 	}
+	if (type->form == CELL_NESTED_MAP && type->n_below && nested_native_of(type + 1))
+		return refuse(n, self->path, "is a map, whose keys are always strings");
 	if (type->form == CELL_NESTED_MAP && !nested_is_map(type))
 		return refuse(
 			n, self->path,
@@ -206,12 +208,33 @@ static bool is_encrypted(const struct macro_member *member)
 static const struct macro_attribute *form_find(const struct read *read,
 					       const struct macro_member *member)
 {
-	static const char *const macros[] = { "field", "object_id", "uuid", "date", "time" };
+	static const char *const macros[] = { "field", "uuid", "date", "time" };
 	const struct macro_attribute *at = NULL;
 
 	for (size_t i = 0; !at && i < sizeof macros / sizeof *macros; i++)
 		at = read_find(read, member->attributes, member->n_attributes, macros[i]);
 	return at;
+}
+
+/* Note in ENTRY the type that the engine gives to the text MEMBER. */
+static int native_read(struct nesting *n, const struct macro_member *member, const char *path,
+		       struct cell_nested *entry)
+{
+	const bool is_id =
+		read_find(n->read, member->attributes, member->n_attributes, "object_id");
+	const bool is_decimal =
+		read_find(n->read, member->attributes, member->n_attributes, "decimal");
+
+	if (!is_id && !is_decimal)
+		return 0;
+	if (entry->kind != CELL_COLUMN_TEXT || (is_id && is_decimal))
+		return refuse(n, path,
+			      "must be a const char * with either object_id or decimal");
+	if (is_encrypted(n->column->member.at))
+		return refuse(n, path,
+			      "is encrypted, so it cannot have object_id or decimal");
+	entry->number = is_id ? NESTED_NATIVE_OBJECT_ID : NESTED_NATIVE_DECIMAL;
+	return 0;
 }
 
 static int add_member(struct nesting *n, const struct parent *parent,
@@ -251,6 +274,9 @@ static int add_member(struct nesting *n, const struct parent *parent,
 			"is a cell_decimal or cell_date, which must be a column of its own");
 	if (is_encrypted(m->at) && !is_encrypted(c->member.at))
 		return refuse(n, self.path, "is encrypted, so its whole column must be");
+	r = parent->path ? native_read(n, m->at, self.path, &entry) : 0;
+	if (r < 0)
+		return r;
 	if (parent->path)
 		entry.former = former_of(m->at->attributes, m->at->n_attributes);
 	r = add(n, parent, entry,

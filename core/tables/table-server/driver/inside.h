@@ -164,7 +164,6 @@ int driver_renamed_from(struct driver_session *s, const char *store, const char 
 
 int driver_on_provision(struct cell_macro_work *work, const struct macro_declared *declared,
 			bool only_check);
-bool driver_provision_is_compiling(const struct driver_provision *p);
 /* Set BEFORE to the table that the declaration means, if any. Has it had this very version?
  * A compiler gets DRIVER_ELSEWHERE if a release has moved the table. It must change nothing.
  */

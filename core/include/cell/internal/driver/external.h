@@ -15,7 +15,8 @@
 /* A subdocument or one of its fields, for `pull`. */
 struct external_part {
 	const char *name;
-	const char *type; /* of a scalar, as C has it before a name: "bool "; or NULL */
+	const char *type;       /* of a scalar, as C has it before a name: "bool "; or NULL */
+	const char *attributes; /* that the scalar needs, as C has them; or NULL */
 	bool is_list, is_nullable;
 	size_t n_parts; /* of a struct */
 	const struct external_part *parts;
@@ -69,6 +70,7 @@ struct external_table {
 	const struct schema *declared; /* the one that is checked; NULL for `pull` */
 	const char *source; /* may be NULL: how its columns were found, for `pull` */
 	const char *doubt;  /* may be NULL: a likely fault; health fails, and a build warns */
+	const char *misfit; /* may be NULL: writes would store wrong types; a build refuses */
 	size_t n_cautions;
 	const char *const *cautions; /* what the engine cannot rule out; health warns */
 	size_t n_columns;            /* 0: there is no such table */

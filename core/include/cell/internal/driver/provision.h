@@ -128,3 +128,5 @@ int driver_convert(const struct driver_env *env, const struct driver_view *from,
  */
 int driver_planned(struct cell_call *call, const struct driver *driver, const char *store,
 		   const struct driver_record **ret, size_t *ret_n);
+
+bool driver_provision_is_compiling(const struct driver_provision *p);

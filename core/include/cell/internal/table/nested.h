@@ -10,6 +10,15 @@
 #include <cell/internal/table/nested_json.h>
 #include <cell/internal/table/schema.h>
 
+/* The engine's type for a text member. It is the `number` of its entry. */
+enum nested_native { NESTED_NATIVE_NONE, NESTED_NATIVE_OBJECT_ID, NESTED_NATIVE_DECIMAL };
+
+static inline enum nested_native nested_native_of(const struct cell_nested *member)
+{
+	return member->kind == CELL_COLUMN_TEXT ? (enum nested_native)member->number
+						: NESTED_NATIVE_NONE;
+}
+
 /* The declaration of ENTRY, in ARENA. Its name is NULL without memory. */
 struct table_enum_value nested_declare(const struct cell_nested *entry, const char *path,
 				       struct cell_arena *arena);
