@@ -1,4 +1,5 @@
-/* cell postgres: the server, the connections to it, the tables; a new key for encrypted columns. */
+/* cell postgres: the server, the connections to it, the tables; a new key for encrypted
+ * columns. */
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
@@ -7,8 +8,8 @@
 #include <string.h>
 
 static const struct opts_argument arguments[] = {
-	{ "ACTION", .choices = "status|pull|rotate-key", .is_optional = true,
-	  .help = "status (if left out); pull: structs for existing tables; rotate-key: a new key for encrypted columns" },
+	{ "ACTION", .choices = "status|pull|rotate-key|add-keys", .is_optional = true,
+	  .help = "status (if left out); pull: structs for existing tables; rotate-key: a new key for encrypted columns; add-keys FILE: add the keys of another node" },
 	{ "TABLE", .is_optional = true, .repeats = true,
 	  .help = "for pull: NAME or SCHEMA.NAME; all tables if left out" },
 	{ 0 },
@@ -19,6 +20,7 @@ static const struct opts_example examples[] = {
 	{ "cell postgres --json status", "the same for programs" },
 	{ "cell postgres pull invoice", "write a struct that views the table invoice" },
 	{ "cell postgres rotate-key", "seal all encrypted columns with a new key" },
+	{ "cell postgres add-keys web1.keys", "also decrypt what the node web1 has written" },
 	{ 0 },
 };
 
@@ -72,7 +74,8 @@ static int status(struct command *command)
 	const struct out *out = &command->out;
 	struct postgres_status_report s;
 	char text[200];
-	int err = postgres_status(command_call(command), &(struct postgres_status_request){ 0 }, &s);
+	int err = postgres_status(command_call(command),
+				  &(struct postgres_status_request){ 0 }, &s);
 
 	if (err)
 		return err;
@@ -81,14 +84,15 @@ static int status(struct command *command)
 	out_print(out, OUT_PLAIN, "server       %s\n",
 		  *s.server ? out_plain(text, sizeof text, s.server) : "never reached");
 	if (*s.trouble)
-		out_print(out, OUT_BAD, "trouble      %s\n", out_plain(text, sizeof text, s.trouble));
+		out_print(out, OUT_BAD, "trouble      %s\n",
+			  out_plain(text, sizeof text, s.trouble));
 	if (s.server_version)
 		out_print(out, OUT_PLAIN, "version      %u.%u\n", s.server_version / 10000,
 			  s.server_version % 10000);
-	out_print(out, OUT_PLAIN, "connections  %u of %u, %u idle, %u calls wait\n", s.connections,
-		  s.connections_max, s.connections_idle, s.waiting);
-	out_print(out, OUT_PLAIN, "commits      %llu, %llu lost a race\n", (unsigned long long)s.commits,
-		  (unsigned long long)s.conflicts);
+	out_print(out, OUT_PLAIN, "connections  %u of %u, %u idle, %u calls wait\n",
+		  s.connections, s.connections_max, s.connections_idle, s.waiting);
+	out_print(out, OUT_PLAIN, "commits      %llu, %llu lost a race\n",
+		  (unsigned long long)s.commits, (unsigned long long)s.conflicts);
 	for (size_t i = 0; i < s.n_replicas; i++)
 		out_print(out, OUT_PLAIN,
 			  "replica      %s, %llu reads, %llu left to the primary\n",
@@ -99,7 +103,8 @@ static int status(struct command *command)
 		char txn[33] = "";
 
 		txn_print(txn, &s.in_doubt[i]);
-		out_print(out, OUT_WARN, "in doubt     %s, for cell '%s' to decide, %llu ms\n", txn,
+		out_print(out, OUT_WARN,
+			  "in doubt     %s, for cell '%s' to decide, %llu ms\n", txn,
 			  out_plain(text, sizeof text, s.in_doubt[i].coordinator),
 			  (unsigned long long)s.in_doubt[i].age_ms);
 	}
@@ -118,6 +123,8 @@ int main(int argc, char **argv)
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "pull") == 0)
 		err = driver_command_pull(&command, "postgres", 1);
+	else if (action && strcmp(action, "add-keys") == 0)
+		err = driver_command_add_keys(&command, "postgres");
 	else if (command_arg(&command, 1))
 		err = command_usage(&command, "only pull takes tables");
 	else if (action && strcmp(action, "rotate-key") == 0)
