@@ -504,3 +504,21 @@ for name in 'seen', 'taken': db[name].insert_one({'_id': 1, 'ship': {'by': Objec
 	run ! build "struct ship { [[mongo::object_id]] const char *by; cell_time at; }; $own"
 	[[ $output == *"'ship.by'"*'has strings'* ]]
 }
+
+@test "one file has an external table and a new table of Cell's" {
+	build "$(user 'int32_t visits;')
+		struct [[mongo::table]] tally { [[mongo::key]] int32_t id; int32_t n; };
+		[[mongo::atomic]] static int copy(struct cell_call *call)
+		{
+			struct tally t = { .id = 1 };
+			struct user u;
+			int err = tally_get(call, 1, &t);
+
+			if (err && err != CELL_NOT_FOUND) return err;
+			return user_get(call, $ada, &u) ?: tally_put(call, &(struct tally){ .id = 1, .n = u.visits });
+		}" 'err = copy(call);'
+	./shop
+	[ "$(mongo_py "print(db.tally.find_one()['n'])")" = 1 ]
+	run ! build "$(user 'int32_t email;') struct [[mongo::table]] other { [[mongo::key]] int32_t id; };"
+	[[ $output == *"'email' of table Users is string"* && $(collections) != *other* ]]
+}

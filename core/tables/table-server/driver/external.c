@@ -96,8 +96,12 @@ int driver_external_provision(struct driver_provision *p)
 	const struct macro_attribute at = { .id = p->declared->attribute,
 					    .ns = p->declared->ns };
 	struct external_report report = { 0 };
-	int r = declaration_check(p) ?: live_check(p->session, p->after, &report);
+	int r = declaration_check(p);
 
+	/* An engine without a rollback has looked in its dry pass, outside of a transaction.
+	 */
+	if (!r && (p->is_dry || p->session->driver->ops->provision->has_rollback))
+		r = live_check(p->session, p->after, &report);
 	if (r)
 		return r;
 	for (size_t i = 0; i < report.n; i++) {
