@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/float_member.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/time_round.h>
 
 /*
@@ -57,6 +58,8 @@ static int column_read(const struct driver_env *env, const struct driver_view *v
 	} else if (!column->repeated) {
 		r = float_read(view, i, ret, env->err);
 	}
+	if (!r && view->is_adopted)
+		r = nested_check_stored(view->schema->columns[i].nested, ret, env->err);
 	return r ? cell_wrap(env->err, r, "table %s", view->relation) : 0;
 }
 
@@ -75,10 +78,11 @@ int rows_values(struct cell_call *call, const struct driver_view *view,
 				&(*ret)[i]);
 		if (!bytes && view->is_external && !view->columns[i].told->nullable &&
 		    !view->columns[i].told->repeated)
-			return cell_refuse(call, CELL_FAILED_PRECONDITION,
-					   "column %s of %s is NULL; put \"bool has_%s;\" before its member",
-					   view->columns[i].quoted, view->relation,
-					   view->columns[i].told->name);
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"column %s of %s is NULL; put \"bool has_%s;\" before its member",
+				view->columns[i].quoted, view->relation,
+				view->columns[i].told->name);
 	}
 	return r;
 }
@@ -103,13 +107,15 @@ int rows_parameters(struct cell_call *call, const struct driver_view *view,
 {
 	static const struct value unused = { .kind = VALUE_NULL };
 	size_t n_columns = view->schema->n_columns;
-	struct pg_value *out = cell_arena_calloc(cell_arena(call), n_columns + 1, sizeof *out);
+	struct pg_value *out =
+		cell_arena_calloc(cell_arena(call), n_columns + 1, sizeof *out);
 	int r = 0;
 
 	if (!out)
 		return cell_refuse(call, -ENOMEM, "a row of %s", view->name);
 	for (size_t i = 0; !r && i < n_columns; i++) {
-		bool is_used = !view->columns[i].is_generated || view->schema->columns[i].is_key;
+		bool is_used =
+			!view->columns[i].is_generated || view->schema->columns[i].is_key;
 		const struct value *value = is_used ? &values[i] : &unused;
 		const struct table_column *stored = view->columns[i].stored;
 		struct type type = *view_type(view, i);

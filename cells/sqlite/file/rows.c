@@ -220,6 +220,8 @@ static int column_read(struct db *db, sqlite3_value *in, const struct driver_vie
 	struct value whole;
 	int r = rows_stored(db, in, column, ret);
 
+	if (!r && view->is_adopted)
+		r = nested_check_stored(view->schema->columns[i].nested, ret, db->env.err);
 	if (r)
 		return r;
 	if (column->type != TABLE_COLUMN_TYPE_FLOAT)

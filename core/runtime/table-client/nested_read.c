@@ -135,6 +135,19 @@ static bool parse(const struct cell_nested *member, char *text, void *at)
 	}
 }
 
+/* Whether the string TEXT, which was just read, may stand for a value of KIND. */
+static bool string_fits(struct nested_input behind, unsigned kind, const char *text)
+{
+	/* A colon follows the key of a map. */
+	if (kind >= CELL_COLUMN_ENUM || nested_take(&behind, ":"))
+		return true;
+	if (kind == CELL_COLUMN_FLOAT || kind == CELL_COLUMN_DOUBLE)
+		return strcmp(text, "NaN") == 0 ||
+		       strcmp(text + (*text == '-'), "Infinity") == 0;
+	return kind == CELL_COLUMN_UINT64 && *text >= '1' && *text <= '9' &&
+	       strtoull(text, NULL, 10) > INT64_MAX;
+}
+
 /* The next token, in the arena. Numbers may have quotes, as the keys of a map must. */
 static int read_text(struct reading *reading, const struct cell_nested *member, char **ret)
 {
@@ -149,7 +162,11 @@ static int read_text(struct reading *reading, const struct cell_nested *member, 
 		return no_memory(reading->err, "%s", reading->shape->name);
 	if (!nested_unescape(token, *ret))
 		return refuse(reading, member, "not UTF-8 text, or with a NUL in it");
-	return 0;
+	if (reading->unknown != NESTED_SKIP_TYPED || !token.is_string ||
+	    string_fits(reading->in, member->kind, *ret))
+		return 0;
+	(void)refuse(reading, member, "a stored string does not fit; make it a const char *");
+	return CELL_FAILED_PRECONDITION;
 }
 
 /* ---- structs ---- */
@@ -193,7 +210,7 @@ static int read_field(struct reading *reading, const struct cell_nested *type, u
 	if (member && member->form != CELL_NESTED_DROPPED)
 		return read_member(reading, member, at);
 	(void)nested_skip(&reading->in, &skipped);
-	if (member || !skipped.has_data || reading->unknown == NESTED_SKIP)
+	if (member || !skipped.has_data || reading->unknown != NESTED_REFUSE)
 		return 0;
 	(void)snprintf(why, sizeof why, "has no member '%s'", strlen(name) < 64 ? name : "…");
 	return refuse(reading, type, why);

@@ -26,6 +26,22 @@ int nested_finish(const struct cell_nested *shape, struct value *value,
 	return 0;
 }
 
+int nested_check_stored(const struct cell_nested *shape, const struct value *stored,
+			struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct value copy = *stored;
+	struct cell_error why;
+	int r;
+
+	if (!shape || stored->kind != VALUE_TEXT)
+		return 0;
+	r = nested_finish(shape, &copy, NESTED_SKIP_TYPED, &scratch, &why);
+	if (r == 0 || r == CELL_INVALID_ARGUMENT)
+		return 0;
+	return cell_fail(err, r, "%s", why.text);
+}
+
 bool nested_fits(const struct table_column *column, const struct value *value)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };

@@ -85,3 +85,22 @@ teardown() {
 	[ "$(sql 'SELECT pos FROM note ORDER BY id')" = '{"x": 1.50, "y": 0.1, "zip": null, "paid": false}
 {"street": "Via"}' ]
 }
+
+@test "a string in the owner's JSON is no number, unless Cell writes it so" {
+	sql 'CREATE TABLE site (id integer PRIMARY KEY, pos jsonb NOT NULL)'
+	cat >site.c <<-'E'
+		#include <cell/cell.h>
+		struct pos { int32_t zip; bool on; double x; uint64_t big; };
+		struct [[postgres::table(external = true)]] site { [[postgres::key]] int32_t id; struct pos pos; };
+	E
+	cellc --start $flags -c site.c
+	cell db put site id=1 'pos={"x":"-Infinity","big":"18446744073709551615"}'
+	[[ $(cell db get site 1 --json) == *-Infinity*18446744073709551615* ]]
+	for pair in zip=00100 on=true x=1.5 big=7; do
+		sql "UPDATE site SET pos = jsonb_build_object('${pair%=*}', '${pair#*=}')"
+		run ! cell db get site 1
+		[[ $output == *"pos.${pair%=*}: a stored string does not fit"* ]]
+		run ! cell db put site id=1 'pos={"zip":101}'
+		[ "$(sql "SELECT pos ->> '${pair%=*}' FROM site")" = "${pair#*=}" ]
+	done
+}

@@ -462,3 +462,19 @@ remove() {
 	[ "$(sql 'SELECT n, pos FROM note')" = '1|{"x": 1.50, "zip": 5}
 7|{"street": "Via"}' ]
 }
+
+@test "a string in the owner's JSON is no number, unless Cell writes it so" {
+	sql 'CREATE TABLE site (id integer PRIMARY KEY, pos text NOT NULL)'
+	more='struct pos { int32_t zip; bool on; double x; uint64_t big; };
+		struct [[sqlite::table(external = true)]] site { [[sqlite::key]] int32_t id; struct pos pos; };'
+	view "$key" 'struct site s; err = site_get(call, 1, &s);'
+	cell db put site id=1 'pos={"x":"-Infinity","big":"18446744073709551615"}'
+	[[ $(cell db get site 1 --json) == *-Infinity*18446744073709551615* ]]
+	for pair in zip=00100 on=true x=1.5 big=7; do
+		sql "UPDATE site SET pos = json_object('${pair%=*}', '${pair#*=}')"
+		run ! ./shop
+		[[ $output == *"pos.${pair%=*}: a stored string does not fit"* ]]
+		run ! cell db put site id=1 'pos={"zip":101}'
+		[[ $output == *"pos.${pair%=*}: a stored string does not fit"* ]]
+	done
+}

@@ -42,6 +42,12 @@ bool nested_has_oneof(const struct table_column *column);
 int nested_finish(const struct cell_nested *shape, struct value *value,
 		  enum nested_unknown unknown, struct cell_arena *arena,
 		  struct cell_error *err);
+/*
+ * CELL_FAILED_PRECONDITION if an owner's JSON has a string for a number or a bool of SHAPE,
+ * which may be NULL. Other faults are left to the reader. Else 0, or -ENOMEM.
+ */
+int nested_check_stored(const struct cell_nested *shape, const struct value *stored,
+			struct cell_error *err);
 /* Whether COLUMN can hold the text VALUE without a loss. */
 bool nested_fits(const struct table_column *column, const struct value *value);
 

@@ -44,8 +44,13 @@ static inline const struct cell_nested *nested_find(const struct cell_nested *ty
 size_t nested_write(const struct cell_nested *shape, const void *parent, uint8_t *out);
 
 enum nested_unknown {
-	NESTED_SKIP,  /* members that the shape lacks are left out */
-	NESTED_REFUSE /* unless they are zero or empty, they are an error */
+	NESTED_SKIP,   /* members that the shape lacks are left out */
+	NESTED_REFUSE, /* unless they are zero or empty, they are an error */
+	/*
+	 * As NESTED_SKIP. But a number or a bool in quotes is CELL_FAILED_PRECONDITION,
+	 * unless nested_write() writes it so.
+	 */
+	NESTED_SKIP_TYPED,
 };
 
 /*
