@@ -131,7 +131,7 @@ def generate(shape, has_unknown):
     if isinstance(shape, list):
         items = [generate(shape[0], has_unknown) for _ in range(random.randrange(4))]
         if items and random.random() < 0.3:
-            items.insert(random.randrange(len(items)), twin_of(random.choice(items), has_unknown))
+            items.insert(random.randrange(len(items)), twin_of(random.choice(items), shape[0], has_unknown))
         return items
     if isinstance(shape, tuple):
         return {key: generate(shape[0], has_unknown) for key in random.sample("abc", random.randrange(4))}
@@ -148,12 +148,15 @@ def generate(shape, has_unknown):
     return random.choice(engine.numbers + [float] * (shape == "real"))(random.randrange(3))
 
 
-def twin_of(item, has_unknown):
+def twin_of(item, shape, has_unknown):
     """An item that reads the same."""
     if not isinstance(item, dict):
         return random.choice(engine.numbers)(item)
     twin = copy.deepcopy(item)
-    twin.update({"secret": random.choice(engine.unknown)} if has_unknown else {"note": twin.get("note")})
+    if has_unknown:
+        twin["secret"] = random.choice(engine.unknown)
+    elif "note" in shape:
+        twin["note"] = twin.get("note")
     return twin
 
 
