@@ -522,3 +522,22 @@ for name in 'seen', 'taken': db[name].insert_one({'_id': 1, 'ship': {'by': Objec
 	run ! build "$(user 'int32_t email;') struct [[mongo::table]] other { [[mongo::key]] int32_t id; };"
 	[[ $output == *"'email' of table Users is string"* && $(collections) != *other* ]]
 }
+
+@test "a nested time keeps its microseconds in a string, and is rounded down in a date" {
+	mongo_py "import datetime
+day = datetime.datetime(2020, 1, 1)
+db.trip.insert_many([{'_id': i, 'top': day, 'leg': {'at': at}, 'stops': [{'at': at}]}
+    for i, at in enumerate(['2020-01-01T00:00:00.000001Z', day, day, day])])"
+	build 'struct leg { cell_time at; };
+		struct [[mongo::table(external = true)]] trip { [[mongo::key, mongo::column("_id")]] int32_t id;
+			[[mongo::date]] cell_time top; struct leg leg; size_t n_stops; const struct leg *stops; };'
+	put() { cell db put trip "id=$1" "top=$2" "leg={\"at\":\"$2\"}" "stops=[{\"at\":\"$2\"},{\"at\":\"$2\"}]"; }
+	for at in 2020-01-01T00:00:00.000002Z 1969-12-31T23:59:59.123999Z; do
+		for id in 0 1 9; do put $id $at; done
+		mongo_py "for doc in db.trip.find({'_id': {'\$in': [0, 1, 9]}}):
+    want = {'at': doc['top'] if doc['_id'] else '$at'}
+    assert doc['top'].isoformat(timespec='milliseconds') == '$at'[:23], doc
+    assert [doc['leg']] + doc['stops'] == [want] * 3, doc"
+		cell db delete trip 9
+	done
+}

@@ -121,18 +121,6 @@ static bool subtype_convert(bson_value_t *value, const bson_value_t *model)
 	return true;
 }
 
-static bool date_print(bson_value_t *value, struct cell_arena *arena)
-{
-	char *text = cell_arena_alloc(arena, TEXT_TIME_SIZE);
-	cell_time time;
-
-	if (!text || __builtin_mul_overflow(value->value.v_datetime, 1000, &time))
-		return false;
-	value->value.v_utf8.len = (uint32_t)strlen(time_print(text, time));
-	value->value.v_utf8.str = text;
-	return true;
-}
-
 bson_value_t convert_value(const bson_value_t *value, const bson_value_t *model,
 			   struct cell_arena *arena)
 {
@@ -141,8 +129,6 @@ bson_value_t convert_value(const bson_value_t *value, const bson_value_t *model,
 
 	if (value->value_type == BSON_TYPE_UTF8)
 		fits = text_convert(&converted, model, arena);
-	else if (value->value_type == BSON_TYPE_DATE_TIME)
-		fits = model->value_type == BSON_TYPE_UTF8 && date_print(&converted, arena);
 	else if (value->value_type == BSON_TYPE_BINARY)
 		fits = subtype_convert(&converted, model);
 	else if (value->value_type == BSON_TYPE_DECIMAL128)

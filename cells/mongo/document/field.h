@@ -24,8 +24,9 @@ struct field {
 	enum field_form form;
 	const struct cell_nested *shape; /* of FORM_NESTED */
 	bool is_indexed;
-	bool is_owners;   /* other programs have made the collection */
-	bool is_required; /* by the owner's validator; so NULL is a null */
+	bool is_owners;       /* other programs have made the collection */
+	bool keeps_time_text; /* nested times stay strings, also in an owner's collection */
+	bool is_required;     /* by the owner's validator; so NULL is a null */
 };
 
 /* The field of column I. It points into SCHEMA. */

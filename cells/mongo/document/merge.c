@@ -60,6 +60,17 @@ static bool below_read(struct merge_node *node, unsigned depth, struct cell_aren
 	return true;
 }
 
+/*
+ * NODE has its times as text, and TYPED is the same value with dates. Take the `own` of
+ * TYPED, which a new value gets. BYTES keep the microseconds.
+ */
+static void types_take(struct merge_node *node, const struct merge_node *typed)
+{
+	node->own = typed->own;
+	for (size_t i = 0; i < node->n; i++)
+		types_take((struct merge_node *)&node->below[i], &typed->below[i]);
+}
+
 /* ---- writing ---- */
 
 /* Stored values in the same place as a written one. It takes their type if they agree. */
@@ -129,12 +140,19 @@ static bool node_append(bson_t *doc, const char *key, const struct merge_node *n
 
 	if (node->is_rebuilt || (models->n && node->kind >= MERGE_OBJECT))
 		return below_append(doc, key, node, models, arena);
-	if (models_agree(models))
-		value = convert_value(node->own, models->at[0]->own, arena);
+	if (!models_agree(models))
+		return BSON_APPEND_VALUE(doc, key, &value);
+	/* A string stays one. Its text follows its length. */
+	if (node->type == BSON_TYPE_UTF8 && value.value_type == BSON_TYPE_DATE_TIME &&
+	    models->at[0]->type == BSON_TYPE_UTF8)
+		return BSON_APPEND_UTF8(doc, key,
+					(const char *)node->bytes.at + sizeof(int32_t));
+	value = convert_value(node->own, models->at[0]->own, arena);
 	return BSON_APPEND_VALUE(doc, key, &value);
 }
 
-/* VALUES has the stored value, the one that was read, and the new one. */
+/* VALUES has the stored value, the one that was read, and the new one without and with dates.
+ */
 static int values_merge(bson_t *doc, const struct field_change *change, const bson_t *values,
 			const struct merge *merge)
 {
@@ -146,8 +164,9 @@ static int values_merge(bson_t *doc, const struct field_change *change, const bs
 	struct merge_node merged;
 	int r = 0;
 
-	if (!below_read(&all, 0, merge->arena) || all.n != 3)
+	if (!below_read(&all, 0, merge->arena) || all.n != 4)
 		return no_memory(merge->err, "field '%s'", merge->column);
+	types_take((struct merge_node *)&all.below[2], &all.below[3]);
 	part.stored = &all.below[0];
 	part.before = &all.below[1];
 	part.after = &all.below[2];
@@ -172,6 +191,7 @@ int field_merge(bson_t *doc, const struct field_change *change, struct cell_erro
 			       .is_migration = change->from->column != change->to->column,
 			       .arena = &scratch,
 			       .err = err };
+	struct field from = *change->from, to = *change->to;
 	bson_iter_t at;
 
 	if (!doc_find(change->stored, change->from->name, &at))
@@ -179,7 +199,9 @@ int field_merge(bson_t *doc, const struct field_change *change, struct cell_erro
 	merge.has_rounded = field_float_rounds(&at, change->from);
 	if (!bson_append_iter(values, "stored", -1, &at))
 		return no_memory(err, "field '%s'", merge.column);
-	return field_append(values, "before", change->from, change->before, err)
-		       ?: field_append(values, "after", change->to, change->after, err)
+	from.keeps_time_text = to.keeps_time_text = true;
+	return field_append(values, "before", &from, change->before, err)
+		       ?: field_append(values, "after", &to, change->after, err)
+		       ?: field_append(values, "typed", change->to, change->after, err)
 		       ?: values_merge(doc, change, values, &merge);
 }

@@ -76,6 +76,8 @@ static bson_type_t type_at(struct place place, json_t *json)
 		return BSON_TYPE_OID;
 	if (nested_native_of(place.member) == NESTED_NATIVE_DECIMAL)
 		return BSON_TYPE_DECIMAL128;
+	if (place.member->kind == CELL_NESTED_TIME && place.field->keeps_time_text)
+		return BSON_TYPE_EOD;
 	return place.field->is_owners ? owners_type(place.member, json) : BSON_TYPE_EOD;
 }
 
