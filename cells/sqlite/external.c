@@ -168,6 +168,7 @@ static int parse(struct driver_session *s, const char *word, struct external_tab
 }
 
 const struct driver_external_ops sqlite_external = {
+	.has_sql = true,
 	.list = list,
 	.parse = parse,
 	.describe = describe,

@@ -169,3 +169,65 @@ original='null [] ["a"] null'
 	[[ $output == *'item.tags is NULL in 2 rows'* ]]
 	[ "$(cell db scan item --json | tags_of)" = '[] [] ["a"] []' ]
 }
+
+warning="column 'tags' of table *item may be NULL, but a struct reads that as an empty list"
+
+@test "pull and a build warn of a list that may be NULL" {
+	item_make '(external = true)'
+	run -0 cellc $flags -Werror -o shop shop.c $libs
+	[[ $output == *warning:*$warning* ]]
+	run -0 ./shop
+	[ -z "$output" ]
+	# SQLite declares no arrays, so its pull writes text.
+	[ $engine != sqlite ] || return 0
+	cell $engine pull item >tables.h 2>notes
+	[[ $(<notes) == *$warning* ]]
+	[ "$(grep -o 'NULL in .* reads as empty' tables.h)" = 'NULL in tags reads as empty' ]
+}
+
+@test "SQL tells a NULL list from an empty one" {
+	engine_has_queries || skip 'MongoDB has no SQL'
+	item_make '(external = true)'
+	sed "$to_engine" >shop.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+		struct [[db::table(external = true)]] item { [[db::key]] int64_t id; const char *name; size_t n_tags; const char *const *tags; };
+		[[db::query("SELECT count(*) FROM item WHERE id = $1 AND tags IS NULL")]]
+		int null_count(struct cell_call *call, int64_t id, int64_t *ret);
+		[[db::exec("INSERT INTO item SELECT $2, name, tags FROM item WHERE id = $1")]]
+		int copy(struct cell_call *call, int64_t id, int64_t new_id);
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+			int64_t first = 0, second = 0;
+			int err = null_count(call, 1, &first) ?: null_count(call, 2, &second);
+
+			printf("%d %d\n", (int)first, (int)second);
+			return cell_exit(call, err ?: copy(call, 1, 5) ?: copy(call, 2, 6));
+		}
+	C
+	run -0 cellc $flags -Werror -o shop shop.c $libs
+	[[ $output == *$warning*"IS NULL in a $ns::query"* ]]
+	[ "$(./shop)" = '1 0' ]
+	stored_are "$original null []"
+}
+
+@test "a list that cannot be NULL gets no warning" {
+	table_make $engine
+	case $engine in
+	postgres) sql 'ALTER TABLE item ALTER tags SET NOT NULL' ;;
+	sqlite) lite 'DROP TABLE item; CREATE TABLE item (id bigint NOT NULL PRIMARY KEY, name text NOT NULL, tags text NOT NULL)' ;;
+	mongo) mongo_py "db.item.insert_one({'_id': Int64(1), 'name': 'a', 'tags': ['a']})" ;;
+	esac
+	run -0 item_declare '(external = true)'
+	[[ $output != *NULL* ]]
+}
+
+@test "a build warns of an adopted table's list that may be NULL" {
+	[ $engine = postgres ] || skip 'only PostgreSQL describes an adopted table'
+	table_make $engine
+	run -0 item_declare
+	[ "$(grep -c 'may be NULL, but a struct' <<<"$output")" = 1 ]
+	run -0 cellc $flags -Werror -o shop shop.c $libs
+	[[ $output == *$warning* ]]
+}

@@ -1,6 +1,7 @@
 #include <cell/internal/driver/command.h>
 
 #include <cell/cell.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
 #include <database.cell.h>
@@ -118,6 +119,8 @@ int driver_command_pull(struct command *command, const char *cell, size_t first)
 				    show_value(&database_pulled_type, &pulled, NULL));
 	for (size_t i = 0; i < pulled.n_skipped; i++)
 		command_note(command, "left out: %s", pulled.skipped[i]);
+	for (size_t i = 0; i < pulled.n_warnings; i++)
+		command_warn_always(command, "%s", pulled.warnings[i]);
 	out_print(&command->out, OUT_PLAIN, "%s", pulled.header);
 	return 0;
 }

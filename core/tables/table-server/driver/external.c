@@ -148,6 +148,8 @@ int driver_adopted_check(struct driver_provision *p)
 		const bool is_reference = strcmp(it->macro, "ref") == 0;
 		const bool stops_adoption = is_reference || report.has_obstacle;
 
+		if (it->is_null_list && !r && driver_provision_is_compiling(p))
+			cell_macro_warn(p->work, &at, "%s", it->text);
 		if (!is_rule(it) && !report.has_obstacle)
 			continue;
 		p->session->driver->external.lacks_reference |= is_reference;
