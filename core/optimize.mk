@@ -67,7 +67,7 @@ SMALL_SOURCES += $(patsubst %,cells/postgres/sql/%.c,retype_exact type_name type
 	$(patsubst %,core/tables/table-server/%.c,migrate_convert migrate_exact time_form value_json value_parse) \
 	cells/celldb/query/exact.c
 # These read the text of a statement or a declaration, or serve the owner of an engine.
-SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer atomic expression expression_sql float_member grant \
+SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer atomic column_note expression expression_sql float_member grant \
 	literal mode nested_shape number persist personal_sql* reader seal_file specialize sql_outline text token \
 	driver/checks driver/column_order driver/database driver/deployed driver/inventory driver/keys driver/misread driver/rotate))
 # Each of their steps waits for PostgreSQL.

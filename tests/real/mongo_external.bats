@@ -460,6 +460,18 @@ for doc, (qty, n, cost) in zip(db.stock.find().sort('_id'), want):
 	[[ $(cell db get own 1 --json) == *-Infinity*18446744073709551615* ]]
 }
 
+@test "health warns once a nested text has read another type" {
+	mongo_py "db.site.insert_many([{'_id': i, 'at': {'name': 'x'}, '__v': 0} for i in range(1200)])
+db.site.update_one({'_id': 600}, {'\$set': {'at.name': ObjectId('ab' * 12)}})"
+	cell mongo pull site >tables.h
+	grep -q "Mongoose's version" tables.h
+	build '#include "tables.h"'
+	cell db get site 1
+	[[ $(cell health 2>&1) != *'a text member'* ]]
+	cell db get site 600
+	[[ $(cell health 2>&1) == *"a text member has read another type in column 'at'"* ]]
+}
+
 @test "new nested values get the owner's types" {
 	start="import datetime
 item = {'prod': ObjectId('ab' * 12), 'at': datetime.datetime(2020, 1, 1), 'd': Decimal128('1.10'), 'n': 1, 'x': 2.0, 'raw': b'1'}

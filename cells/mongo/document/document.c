@@ -3,8 +3,10 @@
 #include "field_exact.h"
 #include "merge.h"
 #include "nested.h"
+#include "nested_type.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/column_note.h>
 #include <cell/internal/table/float_member.h>
 #include <cell/internal/table/value_decimal.h>
 #include <math.h>
@@ -67,9 +69,14 @@ static int column_read(const struct layout *layout, size_t i, const bson_iter_t 
 {
 	const struct field *field = &layout->fields[i];
 	const bool is_widened = field->column != layout->schema->columns[i].told;
-	const int r = field_read(at, field, ret, arena, err);
+	int r = field_read(at, field, ret, arena, err);
 
-	if (r || is_widened || !layout->view || !field_float_rounds(at, field))
+	if (r || !layout->view)
+		return r;
+	if (field->is_owners && field->form == FORM_NESTED &&
+	    nested_type_reads_as_text(at, field->shape))
+		r = column_note_add(COLUMN_NOTE_AS_TEXT, layout->view, i, err);
+	if (r || is_widened || !field_float_rounds(at, field))
 		return r;
 	return float_note(layout->view, i, err);
 }

@@ -95,3 +95,19 @@ const struct cell_nested *nested_type_find_unfit(const bson_iter_t *at,
 	}
 	return NULL;
 }
+
+bool nested_type_reads_as_text(const bson_iter_t *at, const struct cell_nested *shape)
+{
+	bson_iter_t inner;
+
+	if (!bson_iter_recurse(at, &inner))
+		return nested_is_plain_text(shape) && !BSON_ITER_HOLDS_UTF8(at) &&
+		       !BSON_ITER_HOLDS_NULL(at);
+	while (bson_iter_next(&inner)) {
+		const struct cell_nested *below = nested_member_below(at, &inner, shape);
+
+		if (below && nested_type_reads_as_text(&inner, below))
+			return true;
+	}
+	return false;
+}

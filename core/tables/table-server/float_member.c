@@ -1,3 +1,4 @@
+#include <cell/internal/table/column_note.h>
 #include <cell/internal/table/float_member.h>
 
 #include <cell/cell.h>
@@ -8,7 +9,6 @@
 #include <float.h>
 #include <jansson.h>
 #include <math.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,43 +49,19 @@ bool float_is_in(const struct schema_column *column)
 
 /* ---- notes ---- */
 
-static const struct float_noted *_Atomic notes;
-
-const struct float_noted *float_notes(void)
-{
-	return notes;
-}
-
 bool float_is_noted(const struct driver_view *view, size_t i)
 {
-	for (const struct float_noted *it = notes; it; it = it->next)
-		if (strcmp(it->column, view->columns[i].name) == 0 &&
-		    strcmp(it->table, view->name) == 0 && strcmp(it->store, view->store) == 0)
-			return float_is_in(&view->schema->columns[i]);
-	return false;
+	return column_note_find(COLUMN_NOTE_ROUNDED, view, i) &&
+	       float_is_in(&view->schema->columns[i]);
 }
 
 int float_note(const struct driver_view *view, size_t i, struct cell_error *err)
 {
 	const char *name = view->columns[i].name;
-	struct float_noted *it;
-	char *at;
+	const int r = column_note_add(COLUMN_NOTE_ROUNDED, view, i, err);
 
-	if (!float_is_noted(view, i)) {
-		it = malloc(sizeof *it + strlen(view->store) + strlen(view->name) +
-			    strlen(name) + 3);
-		if (!it)
-			return no_memory(err, "table %s", view->name);
-		it->store = at = (char *)(it + 1);
-		it->table = at = stpcpy(at, view->store) + 1;
-		it->column = at = stpcpy(at, view->name) + 1;
-		memcpy(at, name, strlen(name) + 1);
-		it->next = notes;
-		while (!atomic_compare_exchange_weak(&notes, &it->next, it))
-			;
-	}
-	if (!view->schema->columns[i].is_key)
-		return 0;
+	if (r || !view->schema->columns[i].is_key)
+		return r;
 	return cell_fail(err, CELL_OUT_OF_RANGE,
 			 "a float would round the key '%s'; make that member a double", name);
 }

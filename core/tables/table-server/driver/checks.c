@@ -1,15 +1,25 @@
-/* Facts for `cell health`: floats that round, and the tables that have rows on an outside
+/* Facts for `cell health`: reads that convert, and the tables that have rows on an outside
  * server. `cell deploy` finds those by this. */
 #include "inside.h"
 
 #include <cell/internal/checks.h>
+#include <cell/internal/table/column_note.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/float_member.h>
+#include <cell/internal/table/nested.h>
 #include <ops_running.cell.h>
 
+static bool has_plain_text(const struct cell_nested *shape)
+{
+	for (const struct cell_nested *it = shape; shape && it < nested_next(shape); it++)
+		if (nested_is_plain_text(it))
+			return true;
+	return false;
+}
+
 /* A table that cannot be loaded may have been dropped. */
-static bool still_rounds(struct cell_call *call, struct driver *driver,
-			 const struct float_noted *note)
+static bool still_converts(struct cell_call *call, struct driver *driver,
+			   const struct column_note *note)
 {
 	const struct table_table_ref ref = { .store = note->store, .name = note->table };
 	DRIVER_SESSION s = { .call = call, .driver = driver, .is_passive = true };
@@ -17,10 +27,28 @@ static bool still_rounds(struct cell_call *call, struct driver *driver,
 
 	if (driver_open(&s) || driver_view_load(&s, &ref, &view))
 		return false;
-	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (strcmp(view->columns[i].name, note->column) == 0)
-			return float_is_in(&view->schema->columns[i]);
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		if (strcmp(view->columns[i].name, note->column) != 0)
+			continue;
+		if (note->kind == COLUMN_NOTE_AS_TEXT)
+			return has_plain_text(view->schema->columns[i].nested);
+		return float_is_in(&view->schema->columns[i]);
+	}
 	return false;
+}
+
+static const char *note_print(const struct column_note *note, struct cell_arena *arena)
+{
+	if (note->kind == COLUMN_NOTE_AS_TEXT)
+		return cell_arena_printf(
+			arena,
+			"a text member has read another type in column '%s' of table %s/%s, "
+			"which a copy stores as a string; see mongo-macros(7)",
+			note->column, note->store, note->table);
+	return cell_arena_printf(
+		arena,
+		"a float has rounded a number in column '%s' of table %s/%s; make it a double",
+		note->column, note->store, note->table);
 }
 
 static int cautions_warn(struct cell_call *call, const struct driver *driver,
@@ -50,16 +78,13 @@ int driver_warn(struct cell_call *call, void *self, struct ops_comparison *out)
 	struct driver *driver = self;
 	int r = driver_misreads_warn(call, driver, out) ?: cautions_warn(call, driver, out);
 
-	for (const struct float_noted *it = float_notes(); !r && it; it = it->next) {
+	for (const struct column_note *it = column_notes(); !r && it; it = it->next) {
 		struct ops_table_warning warning = { .store = it->store,
 						     .engine = driver->provider.cell };
 
-		if (!still_rounds(call, driver, it))
+		if (!still_converts(call, driver, it))
 			continue;
-		warning.text = cell_arena_printf(
-			cell_arena(call),
-			"a float has rounded a number in column '%s' of table %s/%s; make it a double",
-			it->column, it->store, it->table);
+		warning.text = note_print(it, cell_arena(call));
 		if (!warning.text)
 			return no_memory(cell_error_slot(call), "table %s", it->table);
 		r = cell_append(call, out->n_warnings, out->warnings, warning);

@@ -35,14 +35,6 @@ int float_note(const struct driver_view *view, size_t i, struct cell_error *err)
 /* Whether this process has noted that, and the column still has a float. */
 bool float_is_noted(const struct driver_view *view, size_t i);
 
-struct float_noted {
-	const struct float_noted *next;
-	const char *store, *table, *column;
-};
-
-/* The newest note, or NULL. Notes stay until the process ends. */
-const struct float_noted *float_notes(void);
-
 /*
  * STORED is column I of VIEW with all its digits: a real, a list of doubles, or JSON. Note it
  * if a float rounds it, and make a real a float. Returns as float_note().

@@ -19,6 +19,12 @@ static inline enum nested_native nested_native_of(const struct cell_nested *memb
 						: NESTED_NATIVE_NONE;
 }
 
+static inline bool nested_is_plain_text(const struct cell_nested *member)
+{
+	return member->kind == CELL_COLUMN_TEXT &&
+	       nested_native_of(member) == NESTED_NATIVE_NONE;
+}
+
 /* The declaration of ENTRY, in ARENA. Its name is NULL without memory. */
 struct table_enum_value nested_declare(const struct cell_nested *entry, const char *path,
 				       struct cell_arena *arena);
