@@ -163,6 +163,7 @@ remedy_works() {
 	site_deploy -q --accept table.item
 	cell -q db delete "$database:shop/item" 1
 	cell -q db put "$database:all/memo" id=1 note=hello
+	[ -e "$(dirname "$(keys_of 1)")/$(<"$CELL_TOP/tests/formats/keys-note-name-1")" ]
 	rm "$(keys_of 1)" "$(keys_of 2)"
 	restart 2
 	restart 1
