@@ -1,6 +1,12 @@
 # How hard the compiler works on each file of the product. All that is not named here gets -O2.
 # Optimizing takes two thirds of a build, and reading headers a quarter.
 
+# ---- -Oz, the smallest, for declarations and their checks. It wins over -Os. ----
+
+TINY_SOURCES := $(wildcard cells/postgres/macros/*.c cells/postgres/sql/ddl*.c \
+	$(patsubst %,core/tables/table-server/%.c,crud* emit* external/* migrate_judge read read_* driver/provi*))
+TINY_OBJECTS := $(call objects,$(TINY_SOURCES))
+
 # ---- -Os, where size counts more than speed ----
 
 # These parse arguments and wait for answers.
@@ -101,7 +107,7 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,migrate_shared tapped
 # These run once for a request, which then waits for a database.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key by_key_read commit query reading request) \
 	cells/postgres/rpc/batch.c cells/postgres/pg/statement.c
-SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
+SMALL_OBJECTS := $(call objects,$(filter-out $(TINY_SOURCES) core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
 	gateway_alarms gateway_keys locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
@@ -128,13 +134,15 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 QUICK_PROTOS := %_admin %_marks ops auth bft clocks codegen consensus \
 	figures http issue logs macro ml move oidc \
 	security security_keys shard signup split sqlite upkeep
-QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
+QUICK_OBJECTS := $(filter-out $(TINY_OBJECTS) $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
 
 ifeq ($(SAN),)
+$(TINY_OBJECTS): private LEVEL := -Oz
 $(SMALL_OBJECTS): private LEVEL := -Os
 $(QUICK_OBJECTS): private LEVEL := -Og
-LEVELS := $(sort $(SMALL_OBJECTS:$(O)/obj/%=%-Os) $(QUICK_OBJECTS:$(O)/obj/%=%-Og))
+LEVELS := $(sort $(TINY_OBJECTS:$(O)/obj/%=%-Oz) $(SMALL_OBJECTS:$(O)/obj/%=%-Os) \
+	$(QUICK_OBJECTS:$(O)/obj/%=%-Og))
 endif
 
 # ---- An object is built again when its level changes ----
@@ -156,7 +164,7 @@ endif
 # It saves a tenth of the build. ccache does not keep what is compiled with one, and clang
 # refuses one with other flags. `make lint` does without, so it finds a missing include.
 ifeq ($(IS_CLANG)$(findstring ccache,$(CC) $(realpath $(shell command -v $(firstword $(CC))))),)
-PRECOMPILED_HEADERS := $(patsubst %,$(O)/obj/precompiled%.h.gch,$(if $(SAN),-Og,-O2 -Os -Og))
+PRECOMPILED_HEADERS := $(patsubst %,$(O)/obj/precompiled%.h.gch,$(if $(SAN),-Og,-O2 -Oz -Os -Og))
 $(PRECOMPILED_HEADERS): $(O)/obj/precompiled%.h.gch: core/precompiled.h $(O)/flags
 	@mkdir -p $(@D)
 	@cp $< $(@:.gch=)
