@@ -6,6 +6,8 @@
 TINY_SOURCES := $(wildcard cells/postgres/macros/*.c cells/postgres/sql/ddl*.c \
 	$(patsubst %,core/tables/table-server/%.c,crud* emit* external/* migrate_judge read read_* driver/provi*))
 TINY_OBJECTS := $(call objects,$(TINY_SOURCES))
+# gcc has that level from version 12 on.
+TINY_LEVEL := $(shell $(CC) -Oz -E -xc /dev/null >/dev/null 2>&1 && echo -Oz || echo -Os)
 
 # ---- -Os, where size counts more than speed ----
 
@@ -138,10 +140,10 @@ QUICK_OBJECTS := $(filter-out $(TINY_OBJECTS) $(SMALL_OBJECTS),$(call objects,$(
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
 
 ifeq ($(SAN),)
-$(TINY_OBJECTS): private LEVEL := -Oz
+$(TINY_OBJECTS): private LEVEL := $(TINY_LEVEL)
 $(SMALL_OBJECTS): private LEVEL := -Os
 $(QUICK_OBJECTS): private LEVEL := -Og
-LEVELS := $(sort $(TINY_OBJECTS:$(O)/obj/%=%-Oz) $(SMALL_OBJECTS:$(O)/obj/%=%-Os) \
+LEVELS := $(sort $(TINY_OBJECTS:$(O)/obj/%=%$(TINY_LEVEL)) $(SMALL_OBJECTS:$(O)/obj/%=%-Os) \
 	$(QUICK_OBJECTS:$(O)/obj/%=%-Og))
 endif
 
@@ -164,7 +166,7 @@ endif
 # It saves a tenth of the build. ccache does not keep what is compiled with one, and clang
 # refuses one with other flags. `make lint` does without, so it finds a missing include.
 ifeq ($(IS_CLANG)$(findstring ccache,$(CC) $(realpath $(shell command -v $(firstword $(CC))))),)
-PRECOMPILED_HEADERS := $(patsubst %,$(O)/obj/precompiled%.h.gch,$(if $(SAN),-Og,-O2 -Oz -Os -Og))
+PRECOMPILED_HEADERS := $(patsubst %,$(O)/obj/precompiled%.h.gch,$(if $(SAN),-Og,$(sort -O2 $(TINY_LEVEL) -Os -Og)))
 $(PRECOMPILED_HEADERS): $(O)/obj/precompiled%.h.gch: core/precompiled.h $(O)/flags
 	@mkdir -p $(@D)
 	@cp $< $(@:.gch=)
