@@ -13,11 +13,12 @@ setup() {
 	unset MAKEFLAGS MAKELEVEL SAN
 }
 
-# built OBJECT...: "NAME LEVEL;" for each one that make compiles
+# built OBJECT...: "NAME LEVEL;" for each one that make compiles, sorted by name
 built() {
 	# shellcheck disable=SC2016 # variables of make
 	make -s -o generated-headers O=build INSTALL_DEPS=no PRECOMPILED_HEADERS= \
-		COMPILE='printf "%s;" "$(@F) $(LEVEL)" >&3; touch $@; :' "$@" 3>&1 >&2
+		COMPILE='printf "%s;\n" "$(@F) $(LEVEL)" >&3; touch $@; :' "$@" 3>&1 >&2 |
+		sort | tr -d '\n'
 }
 
 @test "a change of an object's level rebuilds that object, and no other" {
