@@ -27,9 +27,7 @@ struct seal {
 	struct seal_name shared; /* the key that seals then */
 };
 
-/* --- keys
- * -------------------------------------------------------------------------------------------
- */
+/* ---- keys ---- */
 
 static void key_make(struct seal_keys *keys)
 {
@@ -320,8 +318,7 @@ static int key_lacks(const struct seal_place *place, const struct table_column *
 			 place->table, column->name);
 }
 
-/* --- what is sealed
- * --------------------------------------------------------------------------------- */
+/* ---- what is sealed ---- */
 
 /* Bytes of a value as they are sealed: numbers as eight, all else as it is. */
 static const uint8_t *plain_bytes(const struct value *value, uint8_t number[8],

@@ -32,8 +32,7 @@ static void free_secret(char **text)
 	sodium_free(*text);
 }
 
-/* --- reading
- * --------------------------------------------------------------------------------------- */
+/* ---- reading ---- */
 
 static int damaged(const char *path, const char *why, struct cell_error *err)
 {
@@ -137,8 +136,7 @@ int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *
 					   : damaged(path, "has a NUL in it", err);
 }
 
-/* --- writing
- * --------------------------------------------------------------------------------------- */
+/* ---- writing ---- */
 
 static size_t print(const struct seal_keys *keys, char *text)
 {
