@@ -67,7 +67,7 @@ int shared_key_demand(struct engine *engine, struct cell_error *err)
 
 	if (!engine->options.log || seal_find(engine->seal, &name))
 		return 0;
-	atomic_store(&engine->pulse->wants_key, true);
+	atomic_fetch_add(&engine->pulse->demands, 1);
 	return cell_fail(err, CELL_UNAVAILABLE,
 			 "the database has no key for encrypted columns");
 }

@@ -21,7 +21,7 @@ int shared_key_write(struct engine *engine, const struct shared_key *key,
 int shared_key_follow(struct engine *engine, struct cell_error *err);
 
 /*
- * A table is to have encrypted columns. If the engine has a log and no key, this sets
- * pulse->wants_key and returns CELL_UNAVAILABLE: the request is repeated once there is one.
+ * A table is to have encrypted columns. If the engine has a log and no key, this moves
+ * pulse->demands and returns CELL_UNAVAILABLE: the request is repeated once there is one.
  */
 int shared_key_demand(struct engine *engine, struct cell_error *err);

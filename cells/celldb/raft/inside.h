@@ -275,6 +275,9 @@ int keys_await(struct replica *replica, struct cell_call *call);
 void keys_look(struct replica *replica);
 /* The copy is closed. */
 void keys_reset(struct replica *replica);
+/* As keys_renew(), unless a key has come since the pulse's `seal` was SEALS. */
+int keys_provide(struct replica *replica, struct database *db, struct cell_call *call,
+		 uint64_t seals);
 /* For the leader, whose copy is DB: a new key, with which *ret_rows are sealed anew. */
 int keys_renew(struct replica *replica, struct database *db, struct cell_call *call,
 	       uint64_t *ret_rows);

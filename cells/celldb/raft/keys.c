@@ -365,8 +365,12 @@ static int renew(struct replica *replica, struct database *db, struct cell_call 
 	struct seal_name name;
 	struct seal_key key;
 	uint64_t number;
-	int r = step(db, call, run_number, &(struct upkeep_key_name){ 0 }, &number);
+	int r;
 
+	if (replica->keys.again_ms)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s",
+				   replica->keys.trouble.text);
+	r = step(db, call, run_number, &(struct upkeep_key_name){ 0 }, &number);
 	if (r < 0)
 		return r;
 	key.number = (uint32_t)number;
@@ -392,11 +396,20 @@ int keys_renew(struct replica *replica, struct database *db, struct cell_call *c
 
 	if (r < 0)
 		return r;
-	if (replica->keys.again_ms)
-		r = cell_refuse(call, CELL_FAILED_PRECONDITION, "%s",
-				replica->keys.trouble.text);
-	else
-		r = renew(replica, db, call, ret_rows);
+	r = renew(replica, db, call, ret_rows);
+	task_lock_release(&replica->keys.renewing);
+	return r;
+}
+
+int keys_provide(struct replica *replica, struct database *db, struct cell_call *call,
+		 uint64_t seals)
+{
+	int r = task_lock_take(&replica->keys.renewing, call);
+
+	if (r < 0)
+		return r;
+	if (atomic_load(&db->pulse->seal) == seals)
+		r = renew(replica, db, call, &(uint64_t){ 0 });
 	task_lock_release(&replica->keys.renewing);
 	return r;
 }

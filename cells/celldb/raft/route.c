@@ -177,6 +177,19 @@ static int home_check(struct replica *replica, struct cell_call *call,
 	return peers_check_home(replica->context->peers, call, replica->home);
 }
 
+/* Several requests may find at once that DB needs its first key. Each is then repeated. */
+static int serve_with_key(struct replica *replica, struct database *db,
+			  struct cell_call *call, const struct request *request)
+{
+	const uint64_t demands = atomic_load(&db->pulse->demands);
+	const uint64_t seals = atomic_load(&db->pulse->seal);
+	const int r = database_serve(db, call, request);
+
+	if (r != CELL_UNAVAILABLE || atomic_load(&db->pulse->demands) == demands)
+		return r;
+	return keys_provide(replica, db, call, seals) ?: database_serve(db, call, request);
+}
+
 /*
  * An answer counts if this node still led after the request came. An entry proves that, if it
  * was sent since then and committed. Else a barrier does.
@@ -203,12 +216,7 @@ static int write_here(struct replica *replica, struct cell_call *call,
 		traffic_count(&replica->traffic, &replica->follower.place,
 			      request->forwarder ?: replica->follower.self);
 	db = database_ref(replica->copy);
-	r = database_serve(db, call, request);
-	if (r == CELL_UNAVAILABLE && atomic_exchange(&db->pulse->wants_key, false)) {
-		r = keys_renew(replica, db, call, &(uint64_t){ 0 });
-		if (r == 0)
-			r = database_serve(db, call, request);
-	}
+	r = serve_with_key(replica, db, call, request);
 	if (r < 0 && cell_call_is_cancelled(call))
 		return r;
 	if (r == CELL_RESOURCE_EXHAUSTED && follower_report_room(&replica->follower, call))

@@ -14,7 +14,7 @@ struct pulse {
 	_Atomic uint64_t commits; /* of the store: who reads begins anew if it has moved */
 	_Atomic uint64_t catalog; /* odd while a changed catalog is being committed */
 	_Atomic uint64_t seal;    /* moves when there is a new key for encrypted columns */
-	_Atomic bool wants_key;   /* see shared_key_demand() */
+	_Atomic uint64_t demands; /* for a first key; see shared_key_demand() */
 	_Atomic uint64_t altered[PULSE_ALTERED]; /* by generation: its low half, then a table's id */
 };
 
