@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # `cell db` tells a NULL list of an owner's table from an empty one.
-# bats file_tags=engines,not-celldb
+# bats file_tags=engines
 # shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
 
 load "$CELL_TOP/tests/lib/engine"
@@ -92,6 +92,16 @@ for it in db.item.find().sort('_id'): print(json.dumps(it.get('tags')))") ;;
 tags_of() { jq -c "${1:-.tags}" | paste -sd' ' | tee /dev/stderr; }
 put() { cell db put item --json "$@" | tags_of; }
 original='null [] ["a"] null'
+
+@test "a table that Cell made stores a missing list as an empty one" {
+	engine_start
+	item_declare
+	cell db put item id=1 name=a
+	[ "$(cell db get item 1 --json | tags_of)" = '[]' ]
+}
+
+# Only the other engines have owners' tables.
+# bats file_tags=engines,not-celldb
 
 @test "scanned rows go back unchanged" {
 	item_make '(external = true)'
