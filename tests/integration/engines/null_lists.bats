@@ -195,8 +195,8 @@ warning="column 'tags' of table *item may be NULL, but a struct reads that as an
 	[ "$(grep -o 'NULL in .* reads as empty' tables.h)" = 'NULL in tags reads as empty' ]
 }
 
+# bats test_tags=not-mongo
 @test "SQL tells a NULL list from an empty one" {
-	engine_has_queries || skip 'MongoDB has no SQL'
 	item_make '(external = true)'
 	sed "$to_engine" >shop.c <<-'C'
 		#include <cell/cell.h>
@@ -233,8 +233,9 @@ warning="column 'tags' of table *item may be NULL, but a struct reads that as an
 	[[ $output != *NULL* ]]
 }
 
+# Only PostgreSQL describes an adopted table.
+# bats test_tags=not-sqlite,not-mongo
 @test "a build warns of an adopted table's list that may be NULL" {
-	[ $engine = postgres ] || skip 'only PostgreSQL describes an adopted table'
 	table_make $engine
 	run -0 item_declare
 	[ "$(grep -c 'may be NULL, but a struct' <<<"$output")" = 1 ]
