@@ -35,17 +35,18 @@ int main(int argc, char **argv)
 	struct driver_options options = { 0 };
 	struct command command;
 	const char *action;
+	int exit_code;
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	exit_code = driver_command_check(&command, "collections");
+	if (exit_code)
+		return exit_code;
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "pull") == 0)
 		return command_end(&command, driver_command_pull(&command, "mongo", 1));
 	if (action && strcmp(action, "add-keys") == 0)
 		return command_end(&command, driver_command_add_keys(&command, "mongo"));
-	if (command_arg(&command, 1))
-		return command_end(&command,
-				   command_usage(&command, "only pull takes collections"));
 	if (action && strcmp(action, "rotate-key") == 0)
 		return command_end(&command,
 				   driver_command_rotate_key(&command, "mongo",

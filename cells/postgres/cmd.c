@@ -120,13 +120,14 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	err = driver_command_check(&command, "tables");
+	if (err)
+		return err;
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "pull") == 0)
 		err = driver_command_pull(&command, "postgres", 1);
 	else if (action && strcmp(action, "add-keys") == 0)
 		err = driver_command_add_keys(&command, "postgres");
-	else if (command_arg(&command, 1))
-		err = command_usage(&command, "only pull takes tables");
 	else if (action && strcmp(action, "rotate-key") == 0)
 		err = driver_command_rotate_key(&command, "postgres", options.others_stopped);
 	else

@@ -132,6 +132,8 @@ remedy_works() {
 		until_so 30 mesh_on "$node" cell -q health
 	done
 
+	run -2 cell "$database" add-keys
+	run -2 cell "$database" status item
 	head -n 2 copy.keys >short.keys
 	run ! cell "$database" add-keys short.keys
 	[[ $output == *"'short.keys' is cut short"* ]]

@@ -74,6 +74,22 @@ int driver_command_rotate_key(struct command *command, const char *cell, bool ot
 	return 0;
 }
 
+int driver_command_check(struct command *command, const char *plural)
+{
+	const char *action = command_arg(command, 0);
+
+	if (!action || strcmp(action, "pull") == 0)
+		return 0;
+	if (strcmp(action, "add-keys") == 0) {
+		if (!command_arg(command, 1) || command_arg(command, 2))
+			return command_usage(command, "add-keys takes one file");
+		return 0;
+	}
+	if (command_arg(command, 1))
+		return command_usage(command, "only pull takes %s", plural);
+	return 0;
+}
+
 int driver_command_add_keys(struct command *command, const char *cell)
 {
 	struct cell_call *call = command_call(command);
@@ -83,8 +99,6 @@ int driver_command_add_keys(struct command *command, const char *cell)
 	size_t len;
 	int err;
 
-	if (!file.path || command_arg(command, 2))
-		return command_usage(command, "add-keys takes one file");
 	err = path_read_text(file.path, KEY_FILE_BYTES_MAX, cell_arena(call), &text, &len,
 			     &command->error);
 	if (err)

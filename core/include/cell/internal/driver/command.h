@@ -13,6 +13,8 @@ extern const struct opts_option driver_command_options[];
 
 int driver_command_status(struct command *command, const char *cell);
 int driver_command_rotate_key(struct command *command, const char *cell, bool others_stopped);
+/* Check the number of arguments. Returns 0, or the exit code of a printed usage error. */
+int driver_command_check(struct command *command, const char *plural);
 /* The file is the second argument. */
 int driver_command_add_keys(struct command *command, const char *cell);
 /* The tables are the arguments from FIRST on. */
