@@ -86,7 +86,7 @@ static void models_add(struct models *models, const struct merge_node *nodes, si
 			models->at[models->n++] = &nodes[i];
 }
 
-/* Those for NODE, which is below the value that has OUTER. */
+/* Find the models of NODE. OUTER has the models of its parent. */
 static struct models models_of(const struct merge_node *node, bool is_item,
 			       const struct models *outer)
 {

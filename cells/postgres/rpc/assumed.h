@@ -13,7 +13,7 @@ struct assumed {
 	const struct driver_view *view;
 };
 
-/* What the query TEXT assumes of a table of TRIAL. Returns as sql_note_confirm(). Pure. */
+/* Find what the query TEXT assumes of TRIAL's tables. Pure; returns as sql_note_confirm(). */
 int assumed_find(struct cell_call *call, const char *text, const struct driver_commit *trial,
 		 struct assumed *ret);
 

@@ -363,8 +363,8 @@ static uint8_t *put_part(uint8_t *out, const void *bytes, size_t len)
 }
 
 /*
- * What a value is bound to: where it is and of which kind. Each part has its length before
- * it, so that no two places give the same bytes.
+ * These bytes bind a value to its place and kind. Each part follows its length, so no two
+ * places give the same bytes.
  */
 static uint8_t *bound_bytes(const struct seal_place *place, const struct table_column *column,
 			    size_t *ret_len, struct cell_arena *arena)

@@ -1,4 +1,4 @@
-/* What the files of this folder share. */
+/* The files of this folder share these declarations. */
 #pragma once
 
 #include <cell/internal/memory.h>
