@@ -9,6 +9,7 @@
 #include <cell/internal/fnv.h>
 #include <cell/internal/thread.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* So few commits are faster side by side, above all with a server that is far away. */
 #define ALONE_MAX 4
@@ -17,6 +18,8 @@
  * would fail the other. The rest log their changes, and wait for the disk.
  */
 #define BATCHES_MAX 2
+/* A batch of at most so many is not split for the sake of a second one. */
+#define SPLIT_MIN 16
 /* A batch looks at so many members of the queue. */
 #define LOOK_MAX (4 * BATCH_MAX)
 /* A member whose batches lose so many races runs alone. */
@@ -29,6 +32,7 @@ struct group {
 	struct driver_view *view; /* a reference */
 	struct list queue, running;
 	size_t n_members;
+	size_t n_batched; /* members that are in batches */
 	unsigned n_batches;
 	bool is_writing;
 };
@@ -104,10 +108,16 @@ static void member_requeue(struct group_member *member)
 
 /* ---- batches ---- */
 
+/* Half of the members: then the server writes for one half while the disk syncs the other. */
+static size_t batch_size(const struct group *group)
+{
+	return MIN(batch_capacity(group->view), MAX(SPLIT_MIN, (group->n_members + 1) / 2));
+}
+
 /* Move members from the queue into BATCH, and list them in TAKEN. */
 static void batch_fill(struct group *group, struct batch *batch, struct group_member **taken)
 {
-	const size_t capacity = batch_capacity(group->view);
+	const size_t capacity = batch_size(group);
 	struct group_member *member;
 	size_t n_seen = 0;
 
@@ -144,6 +154,7 @@ static void batch_task(struct cell_call *call, void *userdata)
 
 	batch_fill(group, &batch, taken);
 	n_taken = batch.n;
+	group->n_batched += n_taken;
 	batch.session = s.connection;
 	if (!r)
 		r = batch_write(&batch);
@@ -156,6 +167,7 @@ static void batch_task(struct cell_call *call, void *userdata)
 		batch_commit(&batch);
 	has_lost = s.is_open && pg_fault_is_race(s.connection);
 	driver_close(&s);
+	group->n_batched -= n_taken;
 	while (n_taken--) {
 		if (has_lost && taken[n_taken]->result == BATCH_ALONE &&
 		    ++taken[n_taken]->n_races < RACES_MAX)
@@ -167,15 +179,19 @@ static void batch_task(struct cell_call *call, void *userdata)
 	group_advance(group);
 }
 
+/*
+ * Whether enough members are ready. A batch beside another must be almost as large:
+ * a small one would cost a whole sync, and keep the next large one waiting.
+ */
 static bool has_work(const struct group *group)
 {
 	const struct group_member *member;
-	size_t n_seen = 0;
+	size_t n_seen = 0, n_ready = 0;
 
 	list_walk(member, &group->queue, const struct group_member, node) {
 		if (n_seen++ == LOOK_MAX)
 			return false;
-		if (!is_row_busy(group, member))
+		if (!is_row_busy(group, member) && ++n_ready > group->n_batched * 3 / 4)
 			return true;
 	}
 	return false;
