@@ -5,7 +5,6 @@
 #include "move/restored.h"
 
 #include "celldb.cell.h"
-#include "core.cell.h"
 #include "locator.cell.h"
 #include "ops.cell.h"
 #include "tables_backup.cell.h"
@@ -22,16 +21,9 @@
 
 static const struct celldb_tables_query all_tables = { .store = "" };
 
-/* This node's. By its name alone, another node's would answer for a disabled one. */
 static struct cell_call *to_celldb(struct cell_call *call)
 {
-	struct core_node_status status;
-	const char *address = NULL;
-
-	if (core_status(call, &status) == 0)
-		address = cell_arena_printf(cell_arena(call), "celldb@%s", status.node);
-	/* No cell has the empty name, so such a call fails. */
-	return cell_to(call, address ?: "", 0);
+	return backup_own_cell(call, "celldb");
 }
 
 static bool folder_has(struct command *command, const char *folder, const char *name)

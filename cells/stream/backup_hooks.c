@@ -26,11 +26,16 @@
 
 enum { FILE_HAS_ENDED = 1 };
 
+static struct cell_call *to_stream(struct cell_call *call)
+{
+	return backup_own_cell(call, "stream");
+}
+
 /* ---- saving ---- */
 
 static struct cell_stream *snapshot_open(struct cell_call *call, struct backup_scope)
 {
-	return topics_backup_save(call).stream;
+	return topics_backup_save(to_stream(call)).stream;
 }
 
 static int snapshot_encode(const void *item, struct cell_arena *arena,
@@ -57,7 +62,7 @@ static struct cell_stream *changes_open(struct cell_call *call,
 		after.index = cell_load_u64(cursor->at);
 		after.hash = cell_load_u64(cursor->at + 8);
 	}
-	return topics_backup_save_changes(call, &after).stream;
+	return topics_backup_save_changes(to_stream(call), &after).stream;
 }
 
 static int changes_encode(const void *item, struct cell_arena *arena,
@@ -86,7 +91,7 @@ static int changes_encode(const void *item, struct cell_arena *arena,
 
 static struct cell_stream *hold_open(struct cell_call *call)
 {
-	return topics_backup_hold_open(call).stream;
+	return topics_backup_hold_open(to_stream(call)).stream;
 }
 
 static int hold_send(struct cell_stream *stream, enum backup_hold what, uint32_t settle_ms)
@@ -103,7 +108,8 @@ static int hold_send(struct cell_stream *stream, enum backup_hold what, uint32_t
 
 static struct cell_stream *store_open(struct cell_call *call, const char *name)
 {
-	return topics_backup_save_store(call, &(struct topics_backup_store){ .name = name })
+	return topics_backup_save_store(to_stream(call),
+					&(struct topics_backup_store){ .name = name })
 		.stream;
 }
 
@@ -123,7 +129,7 @@ static const char *data_find(struct command *command, const char *)
 
 	if (!node_runs(command_call(command), "stream"))
 		return NULL;
-	if (stream_topics(command_call(command), &all, &list) < 0 || list.n_topics)
+	if (stream_topics(to_stream(command_call(command)), &all, &list) < 0 || list.n_topics)
 		return "topics";
 	return NULL;
 }
@@ -160,9 +166,9 @@ static int load(struct command *command, const char *path)
 
 	if (fd < 0)
 		return fd;
-	stream =
-		topics_backup_load_open(cell_within_ms(command_call(command), BACKUP_LONG_MS))
-			.stream;
+	stream = topics_backup_load_open(
+			 cell_within_ms(to_stream(command_call(command)), BACKUP_LONG_MS))
+			 .stream;
 	while (r == 0)
 		r = entry_send(command, fd, stream);
 	(void)cell_stream_close_send(stream);
@@ -177,8 +183,8 @@ static int restored_topic_find(struct command *command, const char *folder, cons
 	/* A call would start the cell. */
 	if (!path_exists(command_text(command, "%s/raft", folder)))
 		return CELL_NOT_FOUND;
-	return stream_topics(command_call(command), &(struct stream_name){ .topic = topic },
-			     &list);
+	return stream_topics(to_stream(command_call(command)),
+			     &(struct stream_name){ .topic = topic }, &list);
 }
 
 const struct backup_hooks stream_backup_hooks = {

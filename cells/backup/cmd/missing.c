@@ -13,7 +13,8 @@
 
 static struct cell_call *call_to(struct command *command, const struct facts *facts)
 {
-	return cell_within_ms(cell_to(command_call(command), facts->name, 0), BACKUP_LONG_MS);
+	return cell_within_ms(backup_own_cell(command_call(command), facts->name),
+			      BACKUP_LONG_MS);
 }
 
 /* ---- saving ---- */

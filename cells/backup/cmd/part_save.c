@@ -42,7 +42,7 @@ static int barrier_wait(struct saving *saving, const char *point)
 
 static int cell_start(struct saving *saving, const char *cell)
 {
-	struct cell_call *to = cell_to(command_call(saving->command), cell, 0);
+	struct cell_call *to = backup_own_cell(command_call(saving->command), cell);
 	struct ops_health_report health;
 	int r;
 

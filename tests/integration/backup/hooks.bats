@@ -64,3 +64,17 @@ snapshots() { tar -xOf "$1" "nodes/${name[$2]}.tar" | tar -t | sed -n 's,^online
 	cell -q enable celldb
 	cell -q backup node.tar
 }
+
+@test "another node's stream does not stand in for a disabled one" {
+	cell -q restore old.tar
+	mkdir -p "${home[2]}/run/stream.cell.d"
+	printf '[serves]\nremote = */*\n' >"${home[2]}/run/stream.cell.d/serves.conf"
+	mesh_on 2 cell -q retire stream
+	mesh_on 2 cell -q run stream
+	cell -q disable stream
+	run ! cell backup --mesh mesh.tar
+	[[ $output == *"stream is disabled on ${name[1]}; \`cell enable stream\`"* ]]
+	[ ! -e mesh.tar ]
+	cell -q enable stream
+	cell -q backup --mesh mesh.tar
+}

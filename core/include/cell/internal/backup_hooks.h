@@ -140,3 +140,9 @@ struct backup_hooks {
 	/* Optional. After the restore of a mesh: 0 if it has TOPIC, or CELL_NOT_FOUND. */
 	int (*topic_find)(struct command *command, const char *folder, const char *topic);
 };
+
+/*
+ * CALL, for the instance of CELL on this node. By its name alone, another node's would answer
+ * for a disabled one. If the node does not tell its name, the call fails.
+ */
+struct cell_call *backup_own_cell(struct cell_call *call, const char *cell);
