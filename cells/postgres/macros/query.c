@@ -58,7 +58,9 @@ static int refuse_fault(struct signature *q, const struct pg_session *session)
 
 	if (!message)
 		return -ENOMEM;
-	if (fault->position)
+	if (fault->position && fault->mixes_types)
+		(void)signature_refuse_mixed(q, offset_of(q->text, fault->position), message);
+	else if (fault->position)
 		(void)signature_refuse_at(q, offset_of(q->text, fault->position), message);
 	else
 		(void)cell_macro_refuse(q->work, q->mine, q->value, "%s", message);

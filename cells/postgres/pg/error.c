@@ -113,6 +113,8 @@ static void fault_fill(struct pg_fault *fault, const PGresult *result)
 				 strcmp(routine, "ExecFindPartition") == 0;
 	fault->hides_rows = strcmp(fault->sqlstate, "42501") == 0 && routine &&
 			    strcmp(routine, "check_enable_rls") == 0;
+	fault->mixes_types = routine && (strcmp(routine, "select_common_type") == 0 ||
+					 strcmp(routine, "coerce_to_common_type") == 0);
 }
 
 /*

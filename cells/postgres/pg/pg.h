@@ -183,6 +183,7 @@ struct pg_fault {
 	size_t position;      /* of the character in the statement, from 1; 0 = not known */
 	bool is_stale;        /* the statement was prepared for other columns: run it again */
 	bool lacks_partition; /* of TABLE, for a row */
+	bool mixes_types;     /* the branches of a UNION, a CASE or the like have no common type */
 	bool hides_rows;      /* a policy applies, and row_security is off */
 };
 const struct pg_fault *pg_fault(const struct pg_session *session);

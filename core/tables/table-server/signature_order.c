@@ -111,6 +111,13 @@ int signature_refuse_at(struct signature *q, size_t offset, const char *message)
 	return signature_refuse_statement(q, offset, message);
 }
 
+int signature_refuse_mixed(struct signature *q, size_t offset, const char *message)
+{
+	const char *own = q->exec ? sql_exec_mismatch(&q->exec->sql, offset) : NULL;
+
+	return signature_refuse_at(q, offset, own ?: message);
+}
+
 static int places_read(struct signature *q, enum sql_syntax syntax)
 {
 	const struct sql_token *at;

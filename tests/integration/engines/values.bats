@@ -506,3 +506,34 @@ returned() {
 	[[ $output == *item_n_check* ]]
 	./orphan 1
 }
+
+# names_column STATEMENT COLUMN: the build refuses it, and speaks of no construct that it lacks
+names_column() {
+	run ! build <<<"0 | $1"
+	[[ $output == *"the value for item.$2 does not have the type of that column"* ]]
+	[[ $output != *'cannot be matched'* && $output != *'could not convert'* ]]
+}
+
+@test "a value of the wrong type is refused with the name of its column" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n integer, doc jsonb)'
+	names_column 'INSERT INTO item (id, n) VALUES (1, true)' n
+	names_column "INSERT INTO item (n, id) VALUES (1, 2), (3, CAST('2020-01-01' AS date))" id
+	names_column "INSERT INTO item VALUES (1, 2, CAST('{}' AS json))" doc
+	names_column 'INSERT INTO item (id, n) VALUES (1, coalesce(true, false))' n
+	names_column 'INSERT INTO item (id, n) SELECT DISTINCT id + 1, n > 1 FROM item' n
+	names_column "$(upsert n true) NOTHING" n
+	names_column "$(upsert n 1) UPDATE SET n = excluded.n > 1" n
+	names_column 'UPDATE item SET n = true' n
+	run ! build <<<'0 | INSERT INTO item (id, n) SELECT * FROM (SELECT 1, true) AS t'
+	[[ $output == *'does not have the type of its column; write each value'* ]]
+}
+
+@test "a wrong type within a value keeps the message of PostgreSQL" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n integer)'
+	run ! build <<<'0 | INSERT INTO item VALUES (1, coalesce(1, true))'
+	[[ $output == *'COALESCE types integer and boolean'* ]]
+	run ! build <<<'0 | INSERT INTO item VALUES (1, 5 AND true)'
+	[[ $output == *'argument of AND'* ]]
+	run ! build <<<'0 | INSERT INTO item SELECT 1, 2 UNION SELECT 2, true'
+	[[ $output == *'UNION types integer and boolean'* ]]
+}

@@ -90,6 +90,11 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n);
 size_t sql_exec_offset(const struct sql_exec *exec, size_t offset);
 /* MESSAGE, which may quote the SELECT, with `excluded` spelled as in the text. */
 const char *sql_exec_message(const struct sql_exec *exec, const char *message);
+/*
+ * PostgreSQL finds no common type at OFFSET in the SELECT. If that is about a value and its
+ * column, this returns a message that names the column. Else NULL.
+ */
+const char *sql_exec_mismatch(const struct sql_exec *exec, size_t offset);
 
 static inline bool sql_phrase_is_empty(struct sql_phrase phrase)
 {

@@ -77,6 +77,8 @@ int signature_tables(struct signature *q, struct signature_table **ret, size_t *
 int signature_need_table(struct signature *q, enum sql_syntax syntax, const char *name);
 /* An error at the byte OFFSET of `text`. */
 int signature_refuse_at(struct signature *q, size_t offset, const char *message);
+/* The same for types that do not match. If the value is one that an exec writes, it says so. */
+int signature_refuse_mixed(struct signature *q, size_t offset, const char *message);
 /* For messages: "int64", "a list of text". */
 const char *signature_type(struct signature *q, const struct table_column *column);
 /* The statement has N of them. */
