@@ -214,6 +214,9 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 # gets_end STATUS: several gets, since each connection has its own statements
 gets_end() { for _ in {1..20}; do run "-$1" cell db get item 2 || return; done; }
 
+# The cell asks for its right again only after it has acted on the last answer.
+has_seen_right() { [ "$(grep -c 'SELECT rolbypassrls' "$dir/pg.log")" -ge 2 ]; }
+
 # PostgreSQL 15.19 and later see to that themselves.
 @test "the end of BYPASSRLS soon reaches the prepared statements" {
 	build 'const char *v;'
@@ -221,7 +224,9 @@ gets_end() { for _ in {1..20}; do run "-$1" cell db get item 2 || return; done; 
 	sql 'ALTER ROLE "app" BYPASSRLS'
 	hide_second
 	cell db get item 2
-	sleep 2 # the cell sees the right
+	sql "ALTER SYSTEM SET log_statement = 'all'"
+	sql 'SELECT pg_reload_conf()'
+	until_so 30 has_seen_right
 	gets_end 0
 	sql 'ALTER ROLE "app" NOBYPASSRLS'
 	until_so 10 gets_end 3
