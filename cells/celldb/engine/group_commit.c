@@ -695,6 +695,22 @@ int job_wait(struct job **in, struct group *group, struct cell_call *call)
 	return r;
 }
 
+int job_run_solo(struct group *group, struct cell_call *call, job_fn *run, void *ret_out,
+		 size_t out_size)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = job_new(&job, call, run, NULL, NULL, out_size);
+
+	if (r < 0)
+		return r;
+	job->is_solo = true;
+	r = job_wait(&job, group, call);
+	if (r < 0)
+		return r;
+	memcpy(ret_out, job->out, out_size);
+	return 0;
+}
+
 void job_free(struct job *job)
 {
 	if (!job)

@@ -96,6 +96,9 @@ void job_set_peer(struct job *job, const struct catalog_peer *peer);
  * is cancelled meanwhile *JOB is given up (NULL); it may happen or not.
  */
 int job_wait(struct job **job, struct group *group, struct cell_call *call);
+/* Do RUN as a solo job without input, and wait. RET_OUT gets its OUT_SIZE bytes of output. */
+int job_run_solo(struct group *group, struct cell_call *call, job_fn *run, void *ret_out,
+		 size_t out_size);
 void job_free(struct job *job);
 void job_freep(struct job **job);
 

@@ -64,24 +64,20 @@ static int run_audit(struct engine *engine, struct job *job)
 int serve_audit(struct database *db, struct cell_call *call, const struct request *request)
 {
 	struct engine_log *log = db->engine->options.log;
-	cell_cleanup(job_freep) struct job *job = NULL;
 	struct upkeep_audit *out = request->out;
 	struct replica *replica;
+	uint64_t id;
 	int r;
 
 	if (!log)
 		return celldb_verify(db, call, &out->entries);
 	replica = cell_container_of(log, struct replica, writer.log);
-	r = job_new(&job, call, run_audit, NULL, NULL, sizeof out->id);
-	if (r < 0)
-		return r;
-	job->is_solo = true;
-	r = job_wait(&job, db->group, call);
+	r = job_run_solo(db->group, call, run_audit, &id, sizeof id);
 	if (r < 0)
 		return r;
 	audit_look(replica);
 	*out = (struct upkeep_audit){ .database = replica->name,
-				      .id = *(const uint64_t *)job->out,
+				      .id = id,
 				      .index = atomic_load(&replica->stored) };
 	return replica_holders(replica, call, &out->nodes, &out->n_nodes);
 }

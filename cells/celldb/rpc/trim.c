@@ -20,21 +20,6 @@ static int run_trim(struct engine *engine, struct job *job)
 	return r;
 }
 
-static int batch_trim(struct database *db, struct cell_call *call, bool *ret_has_more)
-{
-	cell_cleanup(job_freep) struct job *job = NULL;
-	int r = job_new(&job, call, run_trim, NULL, NULL, sizeof *ret_has_more);
-
-	if (r < 0)
-		return r;
-	job->is_solo = true;
-	r = job_wait(&job, db->group, call);
-	if (r < 0)
-		return r;
-	*ret_has_more = *(const bool *)job->out;
-	return 0;
-}
-
 /* After a failure, the next sweep tries again. */
 static void trim_task(struct cell_call *call, void *userdata)
 {
@@ -42,7 +27,7 @@ static void trim_task(struct cell_call *call, void *userdata)
 	bool has_more = true;
 
 	while (has_more && !db->is_retired && !cell_call_is_cancelled(call))
-		if (batch_trim(db, call, &has_more) < 0)
+		if (job_run_solo(db->group, call, run_trim, &has_more, sizeof has_more) < 0)
 			break;
 	db->is_trimming = false;
 	database_unref(db);
