@@ -15,6 +15,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/table/rules.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,6 +54,18 @@ static int number_of(struct cell_call *call, const char *name, bool is_size, uin
 
 /* ---- life ---- */
 
+/* The tables may come from an earlier release. */
+static void local_tables_note(struct database *local, struct cell_call *call)
+{
+	const struct view *view;
+	size_t n = 0;
+
+	if (reader_view(local->reader, &view, &(struct cell_error){ 0 }) == 0)
+		(void)catalog_tables(view->catalog, &n);
+	if (n)
+		rules_note_tables(call);
+}
+
 static int parts_open(struct celldb *celldb, struct cell_call *call)
 {
 	struct context *context = &celldb->context;
@@ -74,6 +87,7 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 		r = gossip_open(&celldb->modes.gossip, context, call);
 	if (r < 0)
 		return r;
+	local_tables_note(celldb->modes.local, call);
 	celldb->directory = directory_new();
 	celldb->modes.replicas = replicas_new(context);
 	celldb->modes.shards = shards_new(context, celldb->modes.replicas);

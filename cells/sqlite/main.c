@@ -4,6 +4,7 @@
 #include "file/origin.h"
 
 #include <cell/internal/state.h>
+#include <cell/internal/table/rules.h>
 #include <database.cell.h>
 
 /* For the caches and sorts of all connections. */
@@ -51,6 +52,7 @@ static int run(struct sqlite *sqlite)
 {
 	struct cell_call *call = sqlite->driver.call;
 	const char *folder = cell_state_folder();
+	int r;
 
 	if (!folder)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
@@ -61,7 +63,13 @@ static int run(struct sqlite *sqlite)
 	(void)sqlite3_soft_heap_limit64(HEAP_SOFT_BYTES);
 	if (origin_init() != SQLITE_OK)
 		return cell_refuse(call, CELL_INTERNAL, "SQLite could not be set up");
-	return stores_init(&sqlite->stores, call, folder) ?: sqlite_serve(sqlite) ?: driver_run(&sqlite->driver);
+	r = stores_init(&sqlite->stores, call, folder);
+	if (r)
+		return r;
+	/* The files may come from an earlier release. */
+	if (!list_is_empty(&sqlite->stores.all))
+		rules_note_tables(call);
+	return sqlite_serve(sqlite) ?: driver_run(&sqlite->driver);
 }
 
 int main(void)

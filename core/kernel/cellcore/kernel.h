@@ -307,10 +307,13 @@ static inline bool kernel_request_crosses(const struct kernel_request *request)
 
 /* Bring the manifest, path and marks of the cell NAME up to date. May change any cell. */
 typedef void kernel_lookup_fn(void *userdata, const char *name);
+/* Whether the engine CELL has tables on this node. */
+typedef bool kernel_has_tables_fn(void *userdata, const struct kernel_cell *cell);
 
 struct kernel {
 	const struct settings *conf;
 	kernel_lookup_fn *lookup;
+	kernel_has_tables_fn *has_tables; /* may be NULL */
 	void *userdata;
 	bool (*is_traced)(pid_t pid); /* whether a debugger is attached; may be NULL */
 

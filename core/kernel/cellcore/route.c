@@ -143,6 +143,13 @@ static void connect_deployed(struct kernel *kernel, struct kernel_request *reque
 			       cell->name, kernel->conf->node);
 }
 
+/* Another node's instance of such an engine would answer with other rows. */
+static bool has_tables_here(const struct kernel *kernel, const struct kernel_cell *cell)
+{
+	return !cell->origin.is_user && cell->origin.roles & ROLE_TABLE_KEEPER &&
+	       kernel->has_tables && kernel->has_tables(kernel->userdata, cell);
+}
+
 /* No instance can take the request now: wait for one, start one, or refuse. */
 static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			  struct kernel_cell *cell, uint64_t now_ns)
@@ -182,7 +189,7 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 		request_refuse(kernel, request, CELL_UNAVAILABLE, "%s is not running",
 			       cell->name);
 	else if ((cell->manifest->is_singleton || kernel_cell_is_passive(kernel, cell)) &&
-		 remote_may_ask(kernel, request))
+		 remote_may_ask(kernel, request) && !has_tables_here(kernel, cell))
 		remote_ask(kernel, request, now_ns);
 	else if (cell->is_disabled)
 		route_refuse_disabled(kernel, request, cell, CELL_UNAVAILABLE);
@@ -192,6 +199,11 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			"%s does not run on %s, which starts it only when told to: `cell deploy %s "
 			"--node %s`",
 			cell->name, kernel->conf->node, cell->name, kernel->conf->node);
+	else if (kernel_cell_is_passive(kernel, cell) && has_tables_here(kernel, cell))
+		request_refuse(kernel, request, CELL_UNAVAILABLE,
+			       "%s does not run here, but has tables on %s; `cell run %s` "
+			       "starts it",
+			       cell->name, kernel->conf->node, cell->name);
 	else if (kernel_cell_is_passive(kernel, cell))
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s %s, and %s starts it only when told to: `cell run %s`",

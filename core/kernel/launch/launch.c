@@ -9,6 +9,7 @@
 #include "conf.h"
 #include "conf_keep.h"
 #include "dialer.h"
+#include "marks.h"
 #include "name.h"
 #include "notify.h"
 #include "orphans.h"
@@ -325,6 +326,7 @@ static const char *etc_folder(struct daemon *daemon)
 
 static const struct daemon_hooks hooks = {
 	.lookup = catalog_lookup,
+	.has_tables = state_folder_has_tables,
 	.orders = launch_orders,
 	.on_accepted = outside_remember,
 	.on_closed = upgrade_forget,

@@ -95,6 +95,15 @@ bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell
 	return !state_has_data(path_in_cell(launch, cell, "", path));
 }
 
+bool state_folder_has_tables(void *userdata, const struct kernel_cell *cell)
+{
+	const struct launch *launch = launch_of(userdata);
+	char path[PATH_SIZE];
+
+	return path_exists(path_in_cell(launch, cell, CELL_PROVISIONED_FILE, path)) ||
+	       path_exists(path_in_cell(launch, cell, CELL_RUNNING_FILE, path));
+}
+
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)
 {
 	char path[PATH_SIZE];

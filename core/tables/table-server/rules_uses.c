@@ -11,6 +11,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/hash.h>
+#include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
 #include <cell/internal/table/macros.h>
@@ -32,7 +33,9 @@
 
 static const char *uses_path(struct cell_call *call)
 {
-	return cell_arena_printf(cell_arena(call), "%s/running", cell_state_folder()) ?: "";
+	return cell_arena_printf(cell_arena(call), "%s/" CELL_RUNNING_FILE,
+				 cell_state_folder())
+		       ?: "";
 }
 
 /* A power cut may damage the file, but also ends all its programs. */
@@ -290,6 +293,24 @@ void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 
 /* ---- starts ---- */
 
+void rules_note_tables(struct cell_call *call)
+{
+	const char *path;
+	int r = -ENOMEM;
+
+	if (!cell_state_folder())
+		return;
+	path = cell_arena_printf(cell_arena(call), "%s/" CELL_PROVISIONED_FILE,
+				 cell_state_folder());
+	if (path && path_exists(path))
+		return;
+	if (path)
+		r = path_put(path, "", 0, 0600, PUT_SYNC_NAME);
+	if (r < 0)
+		cell_log(CELL_LOG_WARN, "table", "tables_not_marked", "status=%s",
+			 cell_status_name(r));
+}
+
 void rules_note_start(struct cell_macro_work *work)
 {
 	struct cell_call *call = cell_macro_call(work);
@@ -301,6 +322,7 @@ void rules_note_start(struct cell_macro_work *work)
 	int r = 0;
 
 	n_provisions++;
+	rules_note_tables(call);
 	if (!caller_is_program(call))
 		return;
 	for (size_t i = 0; r == 0 && i < n; i++) {

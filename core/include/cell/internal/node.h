@@ -74,6 +74,10 @@ int cell_future_take(struct cell_future *future, void *out, bool *ret_was_sent);
 
 /* In the state folder of a cell with `start = deployed`: it starts with this node. */
 #define CELL_DEPLOYED_FILE "deployed"
+/* In that of an engine: it has tables, so no other node's instance may answer for it. */
+#define CELL_PROVISIONED_FILE "provisioned"
+/* There too: the tables that programs use. Earlier releases wrote only this one. */
+#define CELL_RUNNING_FILE "running"
 
 /* ---- the resolver ------------------------------------------------------------------- */
 

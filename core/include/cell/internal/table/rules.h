@@ -111,6 +111,9 @@ int rules_check_start(struct cell_macro_work *work);
  */
 void rules_note_start(struct cell_macro_work *work);
 
+/* This engine has tables: make CELL_PROVISIONED_FILE. A failure is logged. Never waits. */
+void rules_note_tables(struct cell_call *call);
+
 /* The caller uses REF. This finds the programs that do not provision. Never waits. */
 void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 		    enum table_mode mode);
