@@ -107,6 +107,8 @@ int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
 		  struct driver_sink *sink);
 int postgres_count(struct driver_session *s, const struct driver_scan *scan, uint64_t *ret);
 int postgres_check_visible(struct driver_session *s, const struct driver_view *view);
+#define BYPASSES_HEAD "SELECT rolbypassrls OR rolsuper"
+#define BYPASSES_TAIL " FROM pg_roles WHERE rolname = current_user"
 /* A job: prepare all statements anew if BYPASSRLS has changed. */
 void postgres_policies_follow(struct cell_call *call, struct driver *driver);
 

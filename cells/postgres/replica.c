@@ -71,6 +71,8 @@ static int beat(struct cell_call *call, struct replica *replica)
 	return r;
 }
 
+#define STATE_TEXT "SELECT pg_is_in_recovery(), (" BYPASSES_HEAD BYPASSES_TAIL "), "
+
 /* Set `seen_us` by the server of SESSION. */
 static int beat_read(struct cell_call *call, struct replica *replica,
 		     struct pg_session *session)
@@ -79,13 +81,12 @@ static int beat_read(struct cell_call *call, struct replica *replica,
 				     .len = sizeof replica->id,
 				     .oid = INT8_OID };
 	const struct pg_result *result;
-	int r = pg_do(
-		call, session,
-		"SELECT pg_is_in_recovery(), (SELECT at FROM cell.heartbeats WHERE id = $1)",
-		&id, 1, &result);
+	int r = pg_do(call, session,
+		      STATE_TEXT "(SELECT at FROM cell.heartbeats WHERE id = $1)", &id, 1,
+		      &result);
 
 	if (r && pg_fault_is(session, UNDEFINED_TABLE))
-		r = pg_do(call, session, "SELECT pg_is_in_recovery(), 0", NULL, 0, &result);
+		r = pg_do(call, session, STATE_TEXT "0", NULL, 0, &result);
 	if (r)
 		return r;
 	if (!pg_integer(result, 0, 0))
@@ -93,10 +94,15 @@ static int beat_read(struct cell_call *call, struct replica *replica,
 			call, CELL_FAILED_PRECONDITION,
 			"it is not a standby: set replica.%s.host in postgres.conf to one",
 			replica->name);
-	replica->seen_us = (uint64_t)pg_integer(result, 0, 1);
+	replica->seen_us = (uint64_t)pg_integer(result, 0, 2);
 	if (replica->seen_us >= replica->owed_us)
 		replica->owed_us = 0;
-	return 0;
+	if (replica->bypasses_policies == (pg_integer(result, 0, 1) != 0))
+		return 0;
+	/* As in rpc/policies.c. The standby gets such a change later than the primary. */
+	replica->bypasses_policies = !replica->bypasses_policies;
+	pg_forget_statements(replica->standby);
+	return pg_do(call, session, "DISCARD PLANS", NULL, 0, NULL);
 }
 
 /* Each use asks its own connection: one name may stand for several servers. */

@@ -27,6 +27,7 @@ struct replica {
 	struct cell_error beat_error,
 		error; /* of the last heartbeat, and of the last check */
 	bool is_behind;
+	bool bypasses_policies; /* the user, as the standby has shown it last */
 	bool is_declared, has_task;
 	struct condition wanted; /* a read wants a newer heartbeat */
 	uint64_t n_reads, n_declined;

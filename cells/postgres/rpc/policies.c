@@ -3,12 +3,8 @@
  * user gets BYPASSRLS, or loses it.
  */
 #include "../postgres.h"
-#include "../replica.h"
 
 #include <cell/cell.h>
-
-#define BYPASSES_HEAD "SELECT rolbypassrls OR rolsuper"
-#define BYPASSES_TAIL " FROM pg_roles WHERE rolname = current_user"
 
 /* Returns whether that is a change. */
 static bool bypass_note(struct postgres *postgres, bool bypasses)
@@ -19,8 +15,6 @@ static bool bypass_note(struct postgres *postgres, bool bypasses)
 	pg_forget_statements(postgres->pg);
 	pg_forget_statements(postgres->second);
 	pg_forget_statements(postgres->held);
-	for (const struct replica *it = postgres->replicas; it; it = it->next)
-		pg_forget_statements(it->standby);
 	return true;
 }
 

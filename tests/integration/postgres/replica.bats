@@ -179,3 +179,20 @@ shows() {
 	until_so 60 has_logged drained
 	run ! has_logged drain_timeout
 }
+
+# PostgreSQL 15.19 and later see to that themselves.
+@test "the end of BYPASSRLS reaches the prepared statements of a standby that was behind" {
+	sql 'CREATE ROLE app LOGIN BYPASSRLS IN ROLE pg_read_all_data, pg_write_all_data;
+		GRANT ALL ON SCHEMA cell TO app; ALTER TABLE item ENABLE ROW LEVEL SECURITY'
+	sed -i 's/^user = .*/user = app/' "$PG_STATE/postgres.conf"
+	sql "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND datname IS NOT NULL"
+	standby_use
+	standby_pause
+	sql 'ALTER ROLE app NOBYPASSRLS'
+	# Meanwhile the cell sees the change on the primary.
+	until_so 30 health_says 'replica east is more than 5 s behind'
+	for _ in {1..10}; do shows 1 get; done
+	standby_sql 'SELECT pg_wal_replay_resume()'
+	until_so 30 prints f standby_sql "SELECT rolbypassrls FROM pg_roles WHERE rolname = 'app'"
+	for _ in {1..10}; do run -3 ./shop get; done
+}
