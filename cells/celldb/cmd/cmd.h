@@ -253,6 +253,8 @@ int db_personal_seal(const struct db_table *table, struct table_commit_request *
 /* A new reference, never NULL but for want of memory. Integers that a double cannot hold are
  * text, as are NaN and the infinities; bytes are base64. */
 json_t *db_row_json(const struct db_table *table, const struct value *values);
+/* Warn once if a new document of MongoDB will not hold GIVEN in its column I. */
+void db_document_warn(const struct db_table *table, size_t i, const struct value *given);
 
 /* The way back. Both forms of a number are read. The error names the column. */
 int db_value_from_json(const struct db_table *table, const struct table_column *column,

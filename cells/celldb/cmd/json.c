@@ -52,6 +52,28 @@ static void normal_form_take(const struct db_table *table, const struct schema_c
 		table->engine->name, table->info->store, table->info->name);
 }
 
+void db_document_warn(const struct db_table *table, size_t i, const struct value *given)
+{
+	static bool has_warned[SCHEMA_COLUMNS_MAX];
+	const struct schema_column *column = &table->schema->columns[i];
+	struct value normal = *given;
+
+	if (has_warned[i])
+		return;
+	if (given->kind != VALUE_NULL &&
+	    (!column->nested ||
+	     nested_finish(column->nested, &normal, NESTED_REFUSE, cell_arena(table->call),
+			   NULL) ||
+	     json_is_same(given, &normal)))
+		return;
+	has_warned[i] = true;
+	out_print(&table->command->err, OUT_PLAIN,
+		  "%s: warning: a new document leaves out the nulls of %s.%s%s; "
+		  "mongodump and mongorestore keep documents as they are\n",
+		  table->command->name, table->info->name, column->told->name,
+		  column->nested ? ", and has each member of its struct" : "");
+}
+
 json_t *db_row_json(const struct db_table *table, const struct value *values)
 {
 	json_t *row = json_object();

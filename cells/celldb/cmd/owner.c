@@ -216,6 +216,8 @@ void db_write_amend(const struct db_table *table, const struct db_change *change
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		const struct table_column *column = schema->columns[i].told;
 
+		if (!db_has_sql_owner(table) && !change->stored && change->is_given[i])
+			db_document_warn(table, i, &change->values[i]);
 		if (takes_default(table, change, i))
 			end = write_flag_encode(end, WRITE_FLAG_DEFAULT, column->number);
 		if (table->stored && write->kind == TABLE_WRITE_KIND_INCREMENT &&

@@ -64,6 +64,21 @@ static int missing_fill(const struct layout *layout, size_t i, struct value *val
 	return 0;
 }
 
+/* Note for health what the struct of column I converts in AT. */
+static int nested_note(const struct layout *layout, size_t i, const bson_iter_t *at,
+		       struct cell_error *err)
+{
+	const struct cell_nested *shape = layout->fields[i].shape;
+	const struct cell_nested *member = nested_type_find_hidden_null(at, shape);
+	int r = 0;
+
+	if (member)
+		r = column_note_add(COLUMN_NOTE_AS_ZERO, layout->view, i, member->name, err);
+	if (!r && nested_type_reads_as_text(at, shape))
+		r = column_note_add(COLUMN_NOTE_AS_TEXT, layout->view, i, "", err);
+	return r;
+}
+
 static int column_read(const struct layout *layout, size_t i, const bson_iter_t *at,
 		       struct value *ret, struct cell_arena *arena, struct cell_error *err)
 {
@@ -73,9 +88,8 @@ static int column_read(const struct layout *layout, size_t i, const bson_iter_t 
 
 	if (r || !layout->view)
 		return r;
-	if (field->is_owners && field->form == FORM_NESTED &&
-	    nested_type_reads_as_text(at, field->shape))
-		r = column_note_add(COLUMN_NOTE_AS_TEXT, layout->view, i, err);
+	if (field->is_owners && field->form == FORM_NESTED)
+		r = nested_note(layout, i, at, err);
 	if (r || is_widened || !field_float_rounds(at, field))
 		return r;
 	return float_note(layout->view, i, err);

@@ -111,3 +111,23 @@ bool nested_type_reads_as_text(const bson_iter_t *at, const struct cell_nested *
 	}
 	return false;
 }
+
+const struct cell_nested *nested_type_find_hidden_null(const bson_iter_t *at,
+						       const struct cell_nested *shape)
+{
+	bson_iter_t inner;
+
+	if (!bson_iter_recurse(at, &inner))
+		return NULL;
+	while (bson_iter_next(&inner)) {
+		const struct cell_nested *below = nested_member_below(at, &inner, shape);
+
+		if (below && BSON_ITER_HOLDS_NULL(&inner) && nested_hides_null(below))
+			return below;
+		if (below)
+			below = nested_type_find_hidden_null(&inner, below);
+		if (below)
+			return below;
+	}
+	return NULL;
+}

@@ -327,7 +327,7 @@ static int columns_check(struct querying *q, const struct pg_described *describe
 	return r;
 }
 
-/* An exec must tell each NULL list from an empty one. Returns the new END of the row. */
+/* Tell each NULL list from an empty one. Returns the new END of the row. */
 static uint8_t *null_lists_put(const struct querying *q, const struct pg_result *result,
 			       size_t row, uint8_t *end)
 {
@@ -336,7 +336,7 @@ static uint8_t *null_lists_put(const struct querying *q, const struct pg_result 
 
 		if (column_is_optional_list(column))
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, 0);
-		else if (q->held && column->repeated && !pg_cell(result, row, i, &(size_t){ 0 }))
+		else if (column->repeated && !pg_cell(result, row, i, &(size_t){ 0 }))
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
 	}
 	return end;

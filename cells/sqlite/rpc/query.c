@@ -161,7 +161,7 @@ static int batch_add(struct db *db, struct query_batch *batch, const uint8_t *by
 	return 0;
 }
 
-/* An exec must tell each NULL list from an empty one. Returns the new END of the row. */
+/* Tell each NULL list from an empty one. Returns the new END of the row. */
 static uint8_t *null_lists_put(const struct run *run, uint8_t *end)
 {
 	for (size_t i = 0; i < run->in->n_column_types; i++) {
@@ -170,7 +170,7 @@ static uint8_t *null_lists_put(const struct run *run, uint8_t *end)
 
 		if (column_is_optional_list(column))
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, 0);
-		else if (run->in->joined && column->repeated &&
+		else if (column->repeated &&
 			 sqlite3_column_type(run->statement.handle, at) == SQLITE_NULL)
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
 	}

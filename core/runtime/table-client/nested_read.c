@@ -17,6 +17,7 @@ struct reading {
 	const struct cell_nested *shape;
 	enum nested_unknown unknown;
 	size_t room_bytes;
+	const struct cell_nested **ret_null; /* or NULL */
 	struct cell_arena *arena;
 	struct cell_error *err;
 };
@@ -356,8 +357,11 @@ static int read_member(struct reading *reading, const struct cell_nested *member
 	struct cell_bytes bytes = { 0 };
 	int r;
 
-	if (nested_take(&reading->in, "null"))
+	if (nested_take(&reading->in, "null")) {
+		if (reading->ret_null && nested_hides_null(member))
+			*reading->ret_null = member;
 		return 0;
+	}
 	switch (member->form) {
 	case CELL_NESTED_ONE:
 	case CELL_NESTED_ALTERNATIVE: break;
@@ -379,8 +383,8 @@ static int read_member(struct reading *reading, const struct cell_nested *member
 }
 
 int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *json,
-		size_t len, enum nested_unknown unknown, struct cell_arena *arena,
-		struct cell_error *err)
+		size_t len, enum nested_unknown unknown, const struct cell_nested **ret_null,
+		struct cell_arena *arena, struct cell_error *err)
 {
 	struct nested_input in = { .at = (const char *)json,
 				   .end = (const char *)json + len };
@@ -388,6 +392,7 @@ int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *js
 				   .shape = shape,
 				   .unknown = unknown,
 				   .room_bytes = NESTED_MEMORY_MAX,
+				   .ret_null = ret_null,
 				   .arena = arena,
 				   .err = err };
 	struct nested_skipped all;

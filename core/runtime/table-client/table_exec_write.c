@@ -1,6 +1,7 @@
 /* Makes a write of the transaction from a row of an exec's query. */
 #include "table_column.h"
 #include "table_exec.h"
+#include "table_warn.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -134,6 +135,16 @@ static bool keeps_null(const struct exec *exec, const struct cell_column *column
 	return exec_column_has_default(column) || !exec->table->version;
 }
 
+/* Whether an inserted NULL gets the default of COLUMN, though plain SQL would refuse it. */
+static bool replaces_null(const struct exec *exec, const struct cell_column *column)
+{
+	/* SQLite numbers such a row too. */
+	if (column->flags & CELL_COLUMN_SERIAL)
+		return exec->traits.holds;
+	return !(column->flags & CELL_COLUMN_REPEATED) && exec_column_has_default(column) &&
+	       !column_has_database_default(column);
+}
+
 /* Add the column I of the table to a write, as RESULT has it. */
 static int column_put(struct exec *exec, const struct action *action, size_t i,
 		      struct cell_bytes result, struct strbuf *out)
@@ -159,6 +170,9 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 		flag_put(out, WRITE_FLAG_KEEPS_NULLS, column->number);
 		return 0;
 	}
+	if (inserts && action->results[i] && !action->is_default[i] &&
+	    replaces_null(exec, column))
+		table_warn_null_default(exec->table->name, column->name);
 	if ((inserts || action->is_default[i]) && computes_default(exec->table, i))
 		return default_put(exec, column, out);
 	if (action->is_default[i] || !action->results[i]) {

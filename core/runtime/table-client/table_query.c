@@ -1,18 +1,16 @@
 #include "table_column.h"
 #include "table_fence.h"
+#include "table_warn.h"
 #include "tables.h"
 #include "txn_query.h"
 
 #include <cell/nested.h>
 #include <cell/internal/error_mark.h>
-#include <cell/internal/fnv.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/write_flags.h>
-#include <cell/log.h>
 #include <cell/stream.h>
 #include <errno.h>
 #include <query.cell.h>
-#include <stdatomic.h>
 #include <string.h>
 
 /* The rows that a statement gives, one after the other. */
@@ -261,6 +259,18 @@ static int bytes_receive(struct query *query, const struct cell_bytes **ret)
 	return 1;
 }
 
+/* ROW goes into the program's struct. */
+static void null_lists_warn(const struct cell_query *told, struct cell_bytes row)
+{
+	for (size_t i = 0; i < told->n_columns; i++) {
+		const struct cell_column *column = &told->columns[i];
+
+		if (column->flags & CELL_COLUMN_REPEATED && !column_is_list_with_has(column) &&
+		    row_has_flag(row, WRITE_FLAG_NULL_LIST, column->number))
+			table_warn_null_list(told->text, column->number);
+	}
+}
+
 static void *query_next(struct cursor *cursor, int *err)
 {
 	struct query *query = cell_container_of(cursor, struct query, cursor);
@@ -273,6 +283,7 @@ static void *query_next(struct cursor *cursor, int *err)
 		*err = r;
 		return NULL;
 	}
+	null_lists_warn(query->told, *bytes);
 	cell_arena_reset(&query->row_arena);
 	*err = table_row_decode(&type, query->row, bytes->at, bytes->len,
 				CELL_DECODE_IN_PLACE, &query->row_arena,
@@ -295,23 +306,6 @@ static int query_stop(struct cursor *cursor, bool counts)
 	cell_arena_deinit(&query->arena);
 	cell_arena_deinit(&query->row_arena);
 	return r < 0 ? r : 0;
-}
-
-/* Nothing keeps its rows true until the commit. A program says so once for each query. */
-static void outside_warn(const struct cell_query *told)
-{
-	static _Atomic uint32_t warned[64];
-	const uint32_t hash = fnv32_text(told->text);
-	char text[81];
-	size_t n = 0;
-
-	if (atomic_exchange(&warned[hash % 64], hash) == hash)
-		return;
-	for (; told->text[n] && n < sizeof text - 1; n++)
-		text[n] = strchr("\"\\\t\r\n", told->text[n]) ? ' ' : told->text[n];
-	text[n] = '\0';
-	cell_log(CELL_LOG_WARN, "query", "outside_transaction",
-		 "statement=\"%s\" advice=\"add atomic = true, or write with exec\"", text);
 }
 
 static struct cell_cursor query_begin_as(struct cell_call *call,
@@ -347,7 +341,7 @@ static struct cell_cursor query_begin_as(struct cell_call *call,
 	if (statement)
 		return table_cursor_begun(cursor);
 	if (cursor->is_of_txn)
-		outside_warn(told);
+		table_warn_outside(told->text);
 	cursor->is_of_txn = false;
 	query->stream = cell_stream_open(call, told->ref, &table_tables_methods[TABLES_QUERY],
 					 &request);
@@ -405,9 +399,11 @@ static int row_take(struct cell_call *call, struct query *query, void *to, bool 
 	int r = bytes_receive(query, &bytes);
 
 	*ret_is_there = r > 0;
-	return r <= 0 ? r
-		      : table_row_decode(&type, to, bytes->at, bytes->len, 0,
-					 cell_arena(call), cell_error_slot(call));
+	if (r <= 0)
+		return r;
+	null_lists_warn(query->told, *bytes);
+	return table_row_decode(&type, to, bytes->at, bytes->len, 0, cell_arena(call),
+				cell_error_slot(call));
 }
 
 /* End CURSOR, which failed with ERR or did not. */

@@ -51,14 +51,14 @@ bool float_is_in(const struct schema_column *column)
 
 bool float_is_noted(const struct driver_view *view, size_t i)
 {
-	return column_note_find(COLUMN_NOTE_ROUNDED, view, i) &&
+	return column_note_find(COLUMN_NOTE_ROUNDED, view, i, "") &&
 	       float_is_in(&view->schema->columns[i]);
 }
 
 int float_note(const struct driver_view *view, size_t i, struct cell_error *err)
 {
 	const char *name = view->columns[i].name;
-	const int r = column_note_add(COLUMN_NOTE_ROUNDED, view, i, err);
+	const int r = column_note_add(COLUMN_NOTE_ROUNDED, view, i, "", err);
 
 	if (r || !view->schema->columns[i].is_key)
 		return r;

@@ -16,7 +16,8 @@ int nested_finish(const struct cell_nested *shape, struct value *value,
 
 	if (!parent)
 		return no_memory(err, "%s", shape->name);
-	r = nested_read(shape, parent, value->bytes, value->len, unknown, &scratch, err);
+	r = nested_read(shape, parent, value->bytes, value->len, unknown, NULL, &scratch,
+			err);
 	if (r < 0)
 		return r;
 	text = cell_arena_alloc(arena, nested_write(shape, parent, NULL));

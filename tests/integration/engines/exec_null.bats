@@ -84,6 +84,14 @@ m='bool has_m; [[db::default(8)]] int64_t m;'
 	[[ $output != *warning* ]]
 }
 
+@test "a program logs once that a computed NULL has got the default" {
+	build '[[db::default(7)]] int64_t n;' 'INSERT INTO item VALUES (1, nullif(1, 1)), (2, nullif(2, 2))'
+	run -0 ./shop
+	[[ ${lines[0]} == *level=warn*null_as_default*'table=item column=n'* && ${lines[1]} = 2 ]]
+	build '[[db::default(7)]] int64_t n;' 'INSERT INTO item (id) VALUES (3)'
+	[ "$(./shop 2>&1)" = 3 ]
+}
+
 # bats test_tags=not-sqlite,not-postgres
 @test "cell db sql stores a given NULL, too" {
 	build "$n $m" 'INSERT INTO item (id) VALUES (1)'

@@ -455,6 +455,17 @@ query_build() {
 }
 
 # bats test_tags=not-mongo
+@test "a program logs that a result has read NULL as empty" {
+	table_make $engine
+	rows_add
+	query_build '' 'bool has_tags;' ''
+	run -0 ./shop
+	[[ $output == *level=warn*null_as_empty*'SELECT tags FROM item'*column=1*has_x* ]]
+	query_build '' 'bool has_tags;' 'bool has_tags;'
+	[ -z "$(./shop 2>&1)" ]
+}
+
+# bats test_tags=not-mongo
 @test "a released query of a list that may be NULL builds with -Werror, and runs" {
 	table_make $engine
 	rows_add

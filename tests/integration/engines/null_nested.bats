@@ -208,6 +208,29 @@ statements_check() {
 	[[ $output != *warning* ]]
 }
 
+# MongoDB's cell converts a document itself, so there health tells.
+@test "a nested member without has_x tells that it has read a null" {
+	local external='s/db::table/&(external = true)/' want='level=warn*null_as_zero*column=part member=ids'
+	table_make
+	[ $database != mongo ] || external+='; s/db::key/&, db::column("_id")/' want="member 'ids' has read a null"
+	build "$external"
+	[[ $(./shop same 2>&1; cell health 2>&1) != *$want* ]]
+	build "$external; /bool has_ids/d; /item.part.has_ids = /d; s/item.part.has_ids/true/"
+	[[ $(./shop same 2>&1; cell health 2>&1) == *$want* ]]
+	build "$external"
+	[[ $(./shop same 2>&1; cell health 2>&1) != *$want* ]]
+}
+
+# bats test_tags=not-postgres,not-sqlite
+@test "an import into an owner's collection warns that it leaves out nulls" {
+	table_make
+	build 's/db::table/&(external = true)/; s/db::key/&, db::column("_id")/; s/struct part part;/& bool has_n; int64_t n;/'
+	run -0 cell -q db put item --json <<<'{"id":5,"part":{"ids":[1]},"n":1}'
+	[[ $output != *warning* ]]
+	run -0 cell -q db put item --json <<<'{"id":6,"part":{"ids":null},"n":null}'
+	[[ $output == *'leaves out the nulls of item.part'*'leaves out the nulls of item.n'* ]]
+}
+
 # Only MongoDB's pull writes nested structs.
 # bats test_tags=not-postgres,not-sqlite
 @test "pull writes has_x before a nested list that some documents lack" {

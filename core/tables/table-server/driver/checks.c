@@ -17,6 +17,14 @@ static bool has_plain_text(const struct cell_nested *shape)
 	return false;
 }
 
+static bool hides_null(const struct cell_nested *shape, const char *member)
+{
+	for (const struct cell_nested *it = shape; shape && it < nested_next(shape); it++)
+		if (strcmp(it->name, member) == 0 && nested_hides_null(it))
+			return true;
+	return false;
+}
+
 /* A table that cannot be loaded may have been dropped. */
 static bool still_converts(struct cell_call *call, struct driver *driver,
 			   const struct column_note *note)
@@ -32,6 +40,8 @@ static bool still_converts(struct cell_call *call, struct driver *driver,
 			continue;
 		if (note->kind == COLUMN_NOTE_AS_TEXT)
 			return has_plain_text(view->schema->columns[i].nested);
+		if (note->kind == COLUMN_NOTE_AS_ZERO)
+			return hides_null(view->schema->columns[i].nested, note->member);
 		return float_is_in(&view->schema->columns[i]);
 	}
 	return false;
@@ -45,6 +55,12 @@ static const char *note_print(const struct column_note *note, struct cell_arena 
 			"a text member has read another type in column '%s' of table %s/%s, "
 			"which a copy stores as a string; see mongo-macros(7)",
 			note->column, note->store, note->table);
+	if (note->kind == COLUMN_NOTE_AS_ZERO)
+		return cell_arena_printf(
+			arena,
+			"member '%s' has read a null as zero in column '%s' of table %s/%s, "
+			"which a copy stores; see cell-external(7)",
+			note->member, note->column, note->store, note->table);
 	return cell_arena_printf(
 		arena,
 		"a float has rounded a number in column '%s' of table %s/%s; make it a double",

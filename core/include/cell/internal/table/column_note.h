@@ -9,19 +9,22 @@
 enum column_note_kind {
 	COLUMN_NOTE_ROUNDED, /* by a float */
 	COLUMN_NOTE_AS_TEXT, /* a nested text has read a value of another type */
+	COLUMN_NOTE_AS_ZERO, /* a nested member without has_x has read a null */
 };
 
 struct column_note {
 	const struct column_note *next;
 	enum column_note_kind kind;
 	const char *store, *table, *column;
+	const char *member; /* of a nested column; or "" */
 };
 
 /* Note column I of VIEW. Returns 0 or -ENOMEM. */
 int column_note_add(enum column_note_kind kind, const struct driver_view *view, size_t i,
-		    struct cell_error *err);
+		    const char *member, struct cell_error *err);
 /* Its note, or NULL. */
 const struct column_note *column_note_find(enum column_note_kind kind,
-					   const struct driver_view *view, size_t i);
+					   const struct driver_view *view, size_t i,
+					   const char *member);
 /* The newest note, or NULL. */
 const struct column_note *column_notes(void);

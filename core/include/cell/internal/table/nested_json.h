@@ -26,6 +26,13 @@ static inline bool nested_is_oneof(const struct cell_nested *type)
 	return type->n_below && type[1].form == CELL_NESTED_ALTERNATIVE;
 }
 
+/* Whether MEMBER reads a null as zero or empty. */
+static inline bool nested_hides_null(const struct cell_nested *member)
+{
+	return member->form == CELL_NESTED_ONE || member->form == CELL_NESTED_ARRAY ||
+	       member->form == CELL_NESTED_LIST || member->form == CELL_NESTED_MAP;
+}
+
 /* The member or enumerator of TYPE that has or had NAME; or NULL. */
 static inline const struct cell_nested *nested_find(const struct cell_nested *type,
 						    const char *name)
@@ -62,11 +69,12 @@ enum nested_unknown {
  * Fill the member SHAPE of PARENT, which is zeroed, from JSON. Missing members and null are
  * zero, and maps are sorted by their keys. All that it points to is in ARENA. Returns 0,
  * -ENOMEM, or CELL_INVALID_ARGUMENT: "items.price: expected a whole number". No error shows a
- * value.
+ * value. RET_NULL may be NULL; it gets a member that has read a null as zero, if there is
+ * one.
  */
 int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *json,
-		size_t len, enum nested_unknown unknown, struct cell_arena *arena,
-		struct cell_error *err);
+		size_t len, enum nested_unknown unknown, const struct cell_nested **ret_null,
+		struct cell_arena *arena, struct cell_error *err);
 
 /* Make the texts of that member "" instead of NULL. */
 void nested_clear(const struct cell_nested *shape, void *parent);
