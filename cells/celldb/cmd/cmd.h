@@ -168,6 +168,8 @@ int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum d
  */
 void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
 			struct value *values);
+/* VALUES leave the database. Warn once for each column that has `has_lost_null`. */
+void db_lost_nulls_warn(const struct db_table *table, const struct value *values);
 
 bool db_list_is_empty(const struct schema_column *column, const struct value *value);
 

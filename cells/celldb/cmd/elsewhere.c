@@ -56,8 +56,9 @@ void db_stopped_note(struct command *command, const struct facts *only)
 		if (page.cells->has_state && !page.cells->instances)
 			command_note(command,
 				     "%s is stopped, so its tables were not searched; run: "
-				     "cell run %s",
-				     engine->name, engine->name);
+				     "cell %s %s",
+				     engine->name, page.cells->disabled ? "enable" : "run",
+				     engine->name);
 	}
 }
 
@@ -100,7 +101,7 @@ int db_check_node(struct command *command, const char *store, const char *name)
 		    (!name || declares_table(cell_arena(call), it, name)))
 			return command_fail(
 				command, CELL_NOT_FOUND,
-				"%s keeps its local tables on %s; run this command there",
+				"%s keeps its local or external tables on %s; run this command there",
 				it->cell, it->placement->node);
 	}
 	return 0;

@@ -257,6 +257,7 @@ static int version_write(void *userdata, const uint8_t *bytes, size_t len)
 	if (r < 0)
 		return r;
 	it->n_rows++;
+	db_lost_nulls_warn(table, values);
 	return db_export_add(it->file, scanning->index, values);
 }
 

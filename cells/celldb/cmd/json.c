@@ -78,6 +78,7 @@ json_t *db_row_json(const struct db_table *table, const struct value *values)
 {
 	json_t *row = json_object();
 
+	db_lost_nulls_warn(table, values);
 	for (size_t i = 0; i < table->schema->n_columns; i++) {
 		const struct schema_column *column = &table->schema->columns[i];
 		struct value value = values[i];

@@ -45,6 +45,26 @@ void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
 		if (db_list_is_empty(column, &values[i]) &&
 		    row_has_flag(row, WRITE_FLAG_NULL_LIST, column->told->number))
 			values[i] = (struct value){ .kind = VALUE_NULL };
+		if (!db_has_sql_owner(table) && table->has_owner)
+			values[i].has_lost_null =
+				row_has_flag(row, WRITE_FLAG_LOST_NULL, column->told->number);
+	}
+}
+
+void db_lost_nulls_warn(const struct db_table *table, const struct value *values)
+{
+	static const struct table_column *warned[SCHEMA_COLUMNS_MAX];
+
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const struct table_column *column = table->schema->columns[i].told;
+
+		if (!values[i].has_lost_null || warned[i] == column)
+			continue;
+		warned[i] = column;
+		out_print(&table->command->err, OUT_PLAIN,
+			  "%s: warning: %s.%s has a null, which is read as a missing field; "
+			  "mongodump keeps documents as they are\n",
+			  table->command->name, table->info->name, column->name);
 	}
 }
 

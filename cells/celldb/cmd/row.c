@@ -62,6 +62,7 @@ int db_rows_add(struct db_rows *rows, const struct value *values)
 
 	rows->n++;
 	if (rows->is_csv) {
+		db_lost_nulls_warn(table, values);
 		db_sheet_write(table, values);
 		return ferror(stdout) ? rows_flush(table) : 0;
 	}

@@ -64,19 +64,37 @@ static int missing_fill(const struct layout *layout, size_t i, struct value *val
 	return 0;
 }
 
-/* Note for health what the struct of column I converts in AT. */
+struct noting {
+	const struct driver_view *view;
+	size_t column;
+	struct value *value;
+	struct cell_error *err;
+};
+
+static int null_note(void *userdata, const struct cell_nested *member)
+{
+	const struct noting *it = userdata;
+
+	it->value->has_lost_null = true;
+	if (!nested_hides_null(member))
+		return 0;
+	return column_note_add(COLUMN_NOTE_AS_ZERO, it->view, it->column, member->name,
+			       it->err);
+}
+
+/* Note what the struct of column I has converted, when it made VALUE of AT. */
 static int nested_note(const struct layout *layout, size_t i, const bson_iter_t *at,
-		       struct cell_error *err)
+		       struct value *value, struct cell_error *err)
 {
 	const struct cell_nested *shape = layout->fields[i].shape;
-	const struct cell_nested *member = nested_type_find_hidden_null(at, shape);
-	int r = 0;
+	struct noting noting = {
+		.view = layout->view, .column = i, .value = value, .err = err
+	};
+	const int r = nested_type_each_null(at, shape, null_note, &noting);
 
-	if (member)
-		r = column_note_add(COLUMN_NOTE_AS_ZERO, layout->view, i, member->name, err);
-	if (!r && nested_type_reads_as_text(at, shape))
-		r = column_note_add(COLUMN_NOTE_AS_TEXT, layout->view, i, "", err);
-	return r;
+	if (r || !nested_type_reads_as_text(at, shape))
+		return r;
+	return column_note_add(COLUMN_NOTE_AS_TEXT, layout->view, i, "", err);
 }
 
 static int column_read(const struct layout *layout, size_t i, const bson_iter_t *at,
@@ -88,8 +106,9 @@ static int column_read(const struct layout *layout, size_t i, const bson_iter_t 
 
 	if (r || !layout->view)
 		return r;
+	ret->has_lost_null = field->is_owners && BSON_ITER_HOLDS_NULL(at);
 	if (field->is_owners && field->form == FORM_NESTED)
-		r = nested_note(layout, i, at, err);
+		r = nested_note(layout, i, at, ret, err);
 	if (r || is_widened || !field_float_rounds(at, field))
 		return r;
 	return float_note(layout->view, i, err);

@@ -112,22 +112,21 @@ bool nested_type_reads_as_text(const bson_iter_t *at, const struct cell_nested *
 	return false;
 }
 
-const struct cell_nested *nested_type_find_hidden_null(const bson_iter_t *at,
-						       const struct cell_nested *shape)
+int nested_type_each_null(const bson_iter_t *at, const struct cell_nested *shape,
+			  nested_null_fn *fn, void *userdata)
 {
 	bson_iter_t inner;
+	int r = 0;
 
 	if (!bson_iter_recurse(at, &inner))
-		return NULL;
-	while (bson_iter_next(&inner)) {
+		return 0;
+	while (!r && bson_iter_next(&inner)) {
 		const struct cell_nested *below = nested_member_below(at, &inner, shape);
 
-		if (below && BSON_ITER_HOLDS_NULL(&inner) && nested_hides_null(below))
-			return below;
-		if (below)
-			below = nested_type_find_hidden_null(&inner, below);
-		if (below)
-			return below;
+		if (below && BSON_ITER_HOLDS_NULL(&inner))
+			r = fn(userdata, below);
+		else if (below)
+			r = nested_type_each_null(&inner, below, fn, userdata);
 	}
-	return NULL;
+	return r;
 }

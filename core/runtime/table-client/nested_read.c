@@ -17,7 +17,7 @@ struct reading {
 	const struct cell_nested *shape;
 	enum nested_unknown unknown;
 	size_t room_bytes;
-	const struct cell_nested **ret_null; /* or NULL */
+	nested_hidden_fn *on_hidden; /* or NULL */
 	struct cell_arena *arena;
 	struct cell_error *err;
 };
@@ -358,8 +358,8 @@ static int read_member(struct reading *reading, const struct cell_nested *member
 	int r;
 
 	if (nested_take(&reading->in, "null")) {
-		if (reading->ret_null && nested_hides_null(member))
-			*reading->ret_null = member;
+		if (reading->on_hidden && nested_hides_null(member))
+			reading->on_hidden(reading->shape, member);
 		return 0;
 	}
 	switch (member->form) {
@@ -383,7 +383,7 @@ static int read_member(struct reading *reading, const struct cell_nested *member
 }
 
 int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *json,
-		size_t len, enum nested_unknown unknown, const struct cell_nested **ret_null,
+		size_t len, enum nested_unknown unknown, nested_hidden_fn *on_hidden,
 		struct cell_arena *arena, struct cell_error *err)
 {
 	struct nested_input in = { .at = (const char *)json,
@@ -392,7 +392,7 @@ int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *js
 				   .shape = shape,
 				   .unknown = unknown,
 				   .room_bytes = NESTED_MEMORY_MAX,
-				   .ret_null = ret_null,
+				   .on_hidden = on_hidden,
 				   .arena = arena,
 				   .err = err };
 	struct nested_skipped all;

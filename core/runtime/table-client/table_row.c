@@ -278,7 +278,6 @@ static RARE const uint8_t *message_decode(struct cell_decoder *d,
 					  const uint8_t *end, void *row)
 {
 	unsigned flags = d->flags & CELL_DECODE_IN_PLACE ? CELL_DECODE_BYTES_STAY : d->flags;
-	const struct cell_nested *null_member = NULL;
 	const uint8_t *stop = NULL;
 
 	at = cell_decode_length(d, at, end, &stop);
@@ -286,13 +285,12 @@ static RARE const uint8_t *message_decode(struct cell_decoder *d,
 		return NULL;
 	if (column->kind == CELL_COLUMN_NESTED)
 		d->code = nested_read(column_shape(column), row, at, (size_t)(stop - at),
-				      NESTED_SKIP_EXACT, &null_member, d->arena, d->err);
+				      NESTED_SKIP_EXACT, table_warn_null_member, d->arena,
+				      d->err);
 	else
 		d->code =
 			column->message->decode(column_member_of(column, row), at,
 						(size_t)(stop - at), flags, d->arena, d->err);
-	if (null_member)
-		table_warn_null_member(column_shape(column), null_member);
 	return d->code < 0 ? NULL : stop;
 }
 

@@ -69,6 +69,6 @@ void table_warn_null_default(const char *table, const char *column)
 	if (is_new(table, fnv32_text(column)))
 		cell_log(
 			CELL_LOG_WARN, "exec", "null_as_default",
-			"table=%s column=%s advice=\"leave the column out, or use coalesce()\"",
+			"table=%s column=%s advice=\"leave the column out, or give a value\"",
 			table, column);
 }

@@ -215,10 +215,24 @@ statements_check() {
 	[ $database != mongo ] || external+='; s/db::key/&, db::column("_id")/' want="member 'ids' has read a null"
 	build "$external"
 	[[ $(./shop same 2>&1; cell health 2>&1) != *$want* ]]
-	build "$external; /bool has_ids/d; /item.part.has_ids = /d; s/item.part.has_ids/true/"
-	[[ $(./shop same 2>&1; cell health 2>&1) == *$want* ]]
+	build "$external; /bool has_/d; /item.part.has_[a-z]* = /d; /\"hide\"/d; s/item.part.has_[a-z]*/true/"
+	output=$(./shop same 2>&1; cell health 2>&1)
+	[[ $output == *$want* && $output == *${want/ids/legs}* ]]
 	build "$external"
 	[[ $(./shop same 2>&1; cell health 2>&1) != *$want* ]]
+}
+
+# bats test_tags=not-postgres,not-sqlite
+@test "an export of an owner's collection warns of a null, and not of a missing field" {
+	table_make
+	mongo_py "db.item.update_one({'_id': 2}, {'\$set': {'n': None}})"
+	build 's/db::table/&(external = true)/; s/db::key/&, db::column("_id")/; s/struct part part;/& bool has_n; int64_t n;/'
+	for form in --json --csv; do
+		run -0 cell -q db scan item $form
+		[[ $output == *'item.part has a null'*'item.n has a null'* ]]
+		run -0 cell -q db scan item $form -w 'id > 2'
+		[[ $output != *warning* ]]
+	done
 }
 
 # bats test_tags=not-postgres,not-sqlite

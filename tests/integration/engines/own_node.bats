@@ -52,6 +52,8 @@ disabled_check() {
 	run -4 cell call notes get '{"id": 1}'
 	[[ $output == *"$1 is disabled on ${name[1]}; \`cell enable $1\`"* ]]
 	run -4 cell call notes add '{"id": 2}'
+	run ! cell db scan note
+	[[ $output == *"cell enable $1"* && $output != *"cell run $1"* ]]
 	cell -q enable "$1"
 	cell call notes get '{"id": 1}'
 }

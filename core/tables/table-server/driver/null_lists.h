@@ -6,5 +6,8 @@
 /* Add WRITE_FLAG_NULL_LIST to ROW, which encodes VALUES. */
 int null_lists_add(const struct driver_env *env, const struct driver_view *view,
 		   const struct value *values, struct cell_bytes *row);
-/* ROW without those flags, which are at its end. */
+/* The same, and WRITE_FLAG_LOST_NULL. */
+int tool_flags_add(const struct driver_env *env, const struct driver_view *view,
+		   const struct value *values, struct cell_bytes *row);
+/* ROW without the flags of null_lists_add(), which are at its end. */
 struct cell_bytes null_lists_strip(struct cell_bytes row);

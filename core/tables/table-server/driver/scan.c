@@ -119,7 +119,7 @@ static int get_once(struct cell_call *call, struct driver *driver,
 	if (r)
 		return r;
 	out->version = row.version ?: reading_digest(bytes);
-	r = in->table->version ? 0 : null_lists_add(&env, view, row.values, &bytes);
+	r = in->table->version ? 0 : tool_flags_add(&env, view, row.values, &bytes);
 	out->found = true;
 	out->row = bytes.at;
 	out->n_row = bytes.len;
@@ -166,7 +166,7 @@ static int item_add(struct reading *reading, const struct driver_row *row)
 	r = driver_row_encode(&reading->env, reading->scan->view, row->values,
 			      &it->rows[it->n]);
 	if (!r && it->is_for_tool)
-		r = null_lists_add(&reading->env, reading->scan->view, row->values,
+		r = tool_flags_add(&reading->env, reading->scan->view, row->values,
 				   &it->rows[it->n]);
 	if (r)
 		return r;

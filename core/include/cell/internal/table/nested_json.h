@@ -65,15 +65,18 @@ enum nested_unknown {
 	NESTED_SKIP_EXACT,
 };
 
+/* MEMBER of SHAPE has read a null as zero or empty. */
+typedef void nested_hidden_fn(const struct cell_nested *shape,
+			      const struct cell_nested *member);
+
 /*
  * Fill the member SHAPE of PARENT, which is zeroed, from JSON. Missing members and null are
  * zero, and maps are sorted by their keys. All that it points to is in ARENA. Returns 0,
  * -ENOMEM, or CELL_INVALID_ARGUMENT: "items.price: expected a whole number". No error shows a
- * value. RET_NULL may be NULL; it gets a member that has read a null as zero, if there is
- * one.
+ * value. ON_HIDDEN may be NULL.
  */
 int nested_read(const struct cell_nested *shape, void *parent, const uint8_t *json,
-		size_t len, enum nested_unknown unknown, const struct cell_nested **ret_null,
+		size_t len, enum nested_unknown unknown, nested_hidden_fn *on_hidden,
 		struct cell_arena *arena, struct cell_error *err);
 
 /* Make the texts of that member "" instead of NULL. */

@@ -27,6 +27,7 @@ enum value_kind {
 struct value {
 	enum value_kind kind;
 	bool is_verbatim; /* JSON for an owner's column: it is stored as it is, and not merged */
+	bool has_lost_null; /* the stored field has a null, which this does not tell from none */
 	union {
 		bool boolean;
 		int64_t integer;

@@ -59,6 +59,8 @@
 #define WRITE_FLAG_VERBATIM 0x1fffffdfu
 /* The user has typed the JSON of this nested column. A new row stores it as it is. */
 #define WRITE_FLAG_TYPED 0x1fffffdeu
+/* In a row that a tool has read: the value has `has_lost_null`. */
+#define WRITE_FLAG_LOST_NULL 0x1fffffddu
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"narrow the condition; a program may also leave out ret_n and RETURNING"
