@@ -243,6 +243,7 @@ int postgres_bind(struct driver_session *s, struct driver_view *view)
 	r = view_bind(view, facts, n, cell_error_slot(s->call));
 	if (r || !view->is_adopted)
 		return r;
+	view->is_partial = n > view->schema->n_columns;
 	return external_bind(s, view);
 }
 

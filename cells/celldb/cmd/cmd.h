@@ -73,6 +73,7 @@ struct db_table {
 	uint32_t max_age_ms;         /* of --stale; 0 = reads are fresh */
 	struct db_deployed deployed; /* only for a command that stores new values */
 	bool has_owner;              /* only for writes: it is an external or adopted table */
+	bool is_exported;            /* its rows are read to be kept elsewhere */
 };
 
 /* Fill *RET, if TABLE has an enum column. See deployed.c. */

@@ -482,6 +482,7 @@ static int copy_open(struct copy *copy, struct command *command, const char *typ
 			"its rows and put them back",
 			name);
 	copy->refers_to_itself = refers_to(&copy->to, &copy->to);
+	copy->from.is_exported = true;
 	return columns_check(copy) ?: db_owner_read(&copy->from) ?: db_owner_read(&copy->to);
 }
 

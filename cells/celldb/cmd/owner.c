@@ -36,9 +36,26 @@ int db_owner_read(struct db_table *table)
 	return r;
 }
 
+static void partial_warn(const struct db_table *table)
+{
+	static const struct table_table *warned;
+
+	if (warned == table->schema->told)
+		return;
+	warned = table->schema->told;
+	out_print(
+		&table->command->err, OUT_PLAIN,
+		"%s: warning: %s has columns or fields that its struct lacks, and these are left "
+		"out; the database's own dump has them\n",
+		table->command->name, table->info->name);
+}
+
 void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
 			struct value *values)
 {
+	if (table->is_exported && table->has_owner &&
+	    row_has_flag(row, WRITE_FLAG_PARTIAL, 0))
+		partial_warn(table);
 	for (size_t i = 0; table->engine && i < table->schema->n_columns; i++) {
 		const struct schema_column *column = &table->schema->columns[i];
 
@@ -62,7 +79,7 @@ void db_lost_nulls_warn(const struct db_table *table, const struct value *values
 			continue;
 		warned[i] = column;
 		out_print(&table->command->err, OUT_PLAIN,
-			  "%s: warning: %s.%s has a null, which is read as a missing field; "
+			  "%s: warning: %s.%s has a null, which this does not keep; "
 			  "mongodump keeps documents as they are\n",
 			  table->command->name, table->info->name, column->name);
 	}

@@ -121,6 +121,7 @@ int db_scan(struct command *command, const struct options *options)
 	if (r == 0)
 		r = db_scan_read(&table, options, &scan);
 	if (r == 0) {
+		table.is_exported = options->csv || command->is_json;
 		db_rows_begin(&rows, &table, options->csv);
 		if (options->order)
 			r = db_scan_ordered(&table, &scan, options->order, &rows);

@@ -66,20 +66,25 @@ static int missing_fill(const struct layout *layout, size_t i, struct value *val
 
 struct noting {
 	const struct driver_view *view;
+	const struct cell_nested *shape;
 	size_t column;
 	struct value *value;
 	struct cell_error *err;
 };
 
-static int null_note(void *userdata, const struct cell_nested *member)
+static int loss_note(void *userdata, const struct cell_nested *member)
 {
 	const struct noting *it = userdata;
 
+	if (!member) {
+		it->view->now->is_partial = true;
+		return 0;
+	}
 	it->value->has_lost_null = true;
 	if (!nested_hides_null(member))
 		return 0;
-	return column_note_add(COLUMN_NOTE_AS_ZERO, it->view, it->column, member->name,
-			       it->err);
+	return column_note_add(COLUMN_NOTE_AS_ZERO, it->view, it->column,
+			       nested_path_of(it->shape, member).text, it->err);
 }
 
 /* Note what the struct of column I has converted, when it made VALUE of AT. */
@@ -88,9 +93,9 @@ static int nested_note(const struct layout *layout, size_t i, const bson_iter_t 
 {
 	const struct cell_nested *shape = layout->fields[i].shape;
 	struct noting noting = {
-		.view = layout->view, .column = i, .value = value, .err = err
+		.view = layout->view, .shape = shape, .column = i, .value = value, .err = err
 	};
-	const int r = nested_type_each_null(at, shape, null_note, &noting);
+	const int r = nested_type_each_loss(at, shape, loss_note, &noting);
 
 	if (r || !nested_type_reads_as_text(at, shape))
 		return r;
@@ -127,6 +132,8 @@ static int fields_read(const struct layout *layout, const bson_t *doc, struct va
 		if (column >= 0)
 			r = column_read(layout, (size_t)column, &at, &row[column], arena,
 					err);
+		else if (layout->is_adopted && layout->view)
+			layout->view->now->is_partial = true;
 	}
 	for (size_t i = 0; !r && i < layout->schema->n_columns; i++)
 		if (row[i].kind == VALUE_NULL)

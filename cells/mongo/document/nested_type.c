@@ -112,8 +112,8 @@ bool nested_type_reads_as_text(const bson_iter_t *at, const struct cell_nested *
 	return false;
 }
 
-int nested_type_each_null(const bson_iter_t *at, const struct cell_nested *shape,
-			  nested_null_fn *fn, void *userdata)
+int nested_type_each_loss(const bson_iter_t *at, const struct cell_nested *shape,
+			  nested_loss_fn *fn, void *userdata)
 {
 	bson_iter_t inner;
 	int r = 0;
@@ -123,10 +123,10 @@ int nested_type_each_null(const bson_iter_t *at, const struct cell_nested *shape
 	while (!r && bson_iter_next(&inner)) {
 		const struct cell_nested *below = nested_member_below(at, &inner, shape);
 
-		if (below && BSON_ITER_HOLDS_NULL(&inner))
+		if (!below || BSON_ITER_HOLDS_NULL(&inner))
 			r = fn(userdata, below);
-		else if (below)
-			r = nested_type_each_null(&inner, below, fn, userdata);
+		else
+			r = nested_type_each_loss(&inner, below, fn, userdata);
 	}
 	return r;
 }

@@ -19,9 +19,10 @@ const struct cell_nested *nested_type_find_unfit(const bson_iter_t *at,
 						 bson_type_t *ret_type);
 /* Whether a text member would read a value within AT that is no string. */
 bool nested_type_reads_as_text(const bson_iter_t *at, const struct cell_nested *shape);
-typedef int nested_null_fn(void *userdata, const struct cell_nested *member);
-/* Call FN for each member within AT that is null, until it fails. */
-int nested_type_each_null(const bson_iter_t *at, const struct cell_nested *shape,
-			  nested_null_fn *fn, void *userdata);
+typedef int nested_loss_fn(void *userdata, const struct cell_nested *member);
+/* Call FN for each member within AT that is null, and with NULL for a field without a member.
+ */
+int nested_type_each_loss(const bson_iter_t *at, const struct cell_nested *shape,
+			  nested_loss_fn *fn, void *userdata);
 /* For messages: "int32", "objectId". */
 const char *nested_type_wanted(const struct cell_nested *member);

@@ -127,10 +127,20 @@ static void insert_put(struct strbuf *sql, const struct driver_view *view)
 	sql_put_insert(sql, view, NULL);
 }
 
+static int partial_read(struct db *db, struct driver_view *view)
+{
+	struct db_result found;
+	const int r = db_run(db, "SELECT name FROM pragma_table_xinfo(?1)",
+			     DB_ARGS(db_text(ROWS_TABLE(view))), &found);
+
+	view->is_partial = !r && found.n > view->schema->n_columns;
+	return r;
+}
+
 int rows_bind(struct db *db, struct store *store, struct driver_view *view)
 {
 	struct binding *own = cell_arena_alloc(&view->arena, sizeof *own);
-	int r = view->is_adopted ? collations_read(db, view) : 0;
+	int r = view->is_adopted ? collations_read(db, view) ?: partial_read(db, view) : 0;
 
 	if (r)
 		return r;

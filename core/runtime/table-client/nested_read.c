@@ -42,16 +42,23 @@ static const char *const expected[] = {
 static int read_member(struct reading *reading, const struct cell_nested *member,
 		       uint8_t *parent);
 
-static int refuse(struct reading *reading, const struct cell_nested *member, const char *why)
+struct nested_path nested_path_of(const struct cell_nested *shape,
+				  const struct cell_nested *member)
 {
-	char path[160] = "";
+	struct nested_path path = { "" };
 	size_t len = 0;
 
-	for (const struct cell_nested *at = reading->shape; at <= member; at++)
-		if (member < nested_next(at) && len < sizeof path)
-			len += (size_t)snprintf(path + len, sizeof path - len, ".%s",
-						at->name);
-	(void)cell_fail(reading->err, CELL_INVALID_ARGUMENT, "%s: %s", path + 1, why);
+	for (const struct cell_nested *at = shape; at <= member; at++)
+		if (member < nested_next(at) && len < sizeof path.text)
+			len += (size_t)snprintf(path.text + len, sizeof path.text - len,
+						"%s%s", at == shape ? "" : ".", at->name);
+	return path;
+}
+
+static int refuse(struct reading *reading, const struct cell_nested *member, const char *why)
+{
+	(void)cell_fail(reading->err, CELL_INVALID_ARGUMENT, "%s: %s",
+			nested_path_of(reading->shape, member).text, why);
 	return CELL_INVALID_ARGUMENT;
 }
 

@@ -1,6 +1,7 @@
 #include "table_warn.h"
 
 #include <cell/internal/fnv.h>
+#include <cell/internal/table/nested_json.h>
 #include <cell/log.h>
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -58,10 +59,10 @@ void table_warn_null_list(const char *text, uint32_t number)
 
 void table_warn_null_member(const struct cell_nested *shape, const struct cell_nested *member)
 {
-	if (is_new(shape->name, fnv32_text(member->name)))
+	if (is_new(shape->name, fnv32_text(member->name) + (uint32_t)(member - shape)))
 		cell_log(CELL_LOG_WARN, "table", "null_as_zero",
-			 "column=%s member=%s advice=\"see cell-external(7)\"", shape->name,
-			 member->name);
+			 "member=%s advice=\"see cell-external(7)\"",
+			 nested_path_of(shape, member).text);
 }
 
 void table_warn_null_default(const char *table, const char *column)

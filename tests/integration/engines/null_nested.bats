@@ -210,9 +210,9 @@ statements_check() {
 
 # MongoDB's cell converts a document itself, so there health tells.
 @test "a nested member without has_x tells that it has read a null" {
-	local external='s/db::table/&(external = true)/' want='level=warn*null_as_zero*column=part member=ids'
+	local external='s/db::table/&(external = true)/' want='level=warn*null_as_zero*member=part.ids'
 	table_make
-	[ $database != mongo ] || external+='; s/db::key/&, db::column("_id")/' want="member 'ids' has read a null"
+	[ $database != mongo ] || external+='; s/db::key/&, db::column("_id")/' want="member 'part.ids' of table"
 	build "$external"
 	[[ $(./shop same 2>&1; cell health 2>&1) != *$want* ]]
 	build "$external; /bool has_/d; /item.part.has_[a-z]* = /d; /\"hide\"/d; s/item.part.has_[a-z]*/true/"
@@ -220,6 +220,33 @@ statements_check() {
 	[[ $output == *$want* && $output == *${want/ids/legs}* ]]
 	build "$external"
 	[[ $(./shop same 2>&1; cell health 2>&1) != *$want* ]]
+}
+
+# partial_check EDIT: the owner's EDIT adds what the struct lacks
+partial_check() {
+	local external='s/db::table/&(external = true)/'
+	[ $database != mongo ] || external+='; s/db::key/&, db::column("_id")/'
+	table_make
+	build "$external"
+	[[ $(cell db scan item --csv 2>&1) != *'its struct lacks'* ]]
+	"$@"
+	until_so 30 warns_of_partial
+	[[ $(cell db scan item 2>&1) != *warning* ]]
+}
+
+warns_of_partial() { [[ $(cell db scan item --csv 2>&1) == *'warning: item has columns or fields that its struct lacks'* ]]; }
+
+@test "an export warns of a column that the struct lacks" {
+	if [ $database = mongo ]; then
+		partial_check mongo_py "db.item.update_one({'_id': 2}, {'\$set': {'n': 1}})"
+	else
+		partial_check owner_sql 'ALTER TABLE item ADD n bigint'
+	fi
+}
+
+# bats test_tags=not-postgres,not-sqlite
+@test "an export warns of a nested field that the struct lacks" {
+	partial_check mongo_py "db.item.update_one({'_id': 2}, {'\$set': {'part.n': 1}})"
 }
 
 # bats test_tags=not-postgres,not-sqlite

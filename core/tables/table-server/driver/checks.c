@@ -20,7 +20,8 @@ static bool has_plain_text(const struct cell_nested *shape)
 static bool hides_null(const struct cell_nested *shape, const char *member)
 {
 	for (const struct cell_nested *it = shape; shape && it < nested_next(shape); it++)
-		if (strcmp(it->name, member) == 0 && nested_hides_null(it))
+		if (nested_hides_null(it) &&
+		    strcmp(nested_path_of(shape, it).text, member) == 0)
 			return true;
 	return false;
 }
@@ -58,9 +59,9 @@ static const char *note_print(const struct column_note *note, struct cell_arena 
 	if (note->kind == COLUMN_NOTE_AS_ZERO)
 		return cell_arena_printf(
 			arena,
-			"member '%s' has read a null as zero in column '%s' of table %s/%s, "
-			"which a copy stores; see cell-external(7)",
-			note->member, note->column, note->store, note->table);
+			"member '%s' of table %s/%s has read a null as zero, which a copy stores; "
+			"see cell-external(7)",
+			note->member, note->store, note->table);
 	return cell_arena_printf(
 		arena,
 		"a float has rounded a number in column '%s' of table %s/%s; make it a double",

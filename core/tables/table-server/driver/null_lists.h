@@ -6,7 +6,7 @@
 /* Add WRITE_FLAG_NULL_LIST to ROW, which encodes VALUES. */
 int null_lists_add(const struct driver_env *env, const struct driver_view *view,
 		   const struct value *values, struct cell_bytes *row);
-/* The same, and WRITE_FLAG_LOST_NULL. */
+/* The same, with WRITE_FLAG_LOST_NULL and WRITE_FLAG_PARTIAL. */
 int tool_flags_add(const struct driver_env *env, const struct driver_view *view,
 		   const struct value *values, struct cell_bytes *row);
 /* ROW without the flags of null_lists_add(), which are at its end. */

@@ -166,22 +166,21 @@ int tool_flags_add(const struct driver_env *env, const struct driver_view *view,
 		   const struct value *values, struct cell_bytes *row)
 {
 	const size_t n = view->schema->n_columns;
-	uint8_t *bytes = NULL, *end = NULL;
+	uint8_t *bytes, *end;
 
-	for (size_t i = 0; i < n; i++) {
-		if (!values[i].has_lost_null)
-			continue;
-		if (!bytes) {
-			bytes = cell_arena_alloc(env->arena,
-						 row->len + n * WRITE_FLAG_BYTES_MAX);
-			if (!bytes)
-				return no_memory(env->err, "a row of %s", view->name);
-			end = mempcpy(bytes, row->at, row->len);
-		}
-		end = write_flag_encode(end, WRITE_FLAG_LOST_NULL,
-					view->columns[i].told->number);
-		*row = (struct cell_bytes){ .at = bytes, .len = (size_t)(end - bytes) };
-	}
+	if (!view->now->is_adopted)
+		return 0;
+	bytes = cell_arena_alloc(env->arena, row->len + (n + 1) * WRITE_FLAG_BYTES_MAX);
+	if (!bytes)
+		return no_memory(env->err, "a row of %s", view->name);
+	end = mempcpy(bytes, row->at, row->len);
+	if (view->now->is_partial)
+		end = write_flag_encode(end, WRITE_FLAG_PARTIAL, 0);
+	for (size_t i = 0; i < n; i++)
+		if (values[i].has_lost_null)
+			end = write_flag_encode(end, WRITE_FLAG_LOST_NULL,
+						view->columns[i].told->number);
+	*row = (struct cell_bytes){ .at = bytes, .len = (size_t)(end - bytes) };
 	return null_lists_add(env, view, values, row);
 }
 

@@ -43,6 +43,7 @@ struct driver_view {
 	struct driver_column *columns; /* as in the schema */
 
 	_Atomic bool has_unopened; /* of NOW: a value has not opened with this node's keys */
+	_Atomic bool is_partial;   /* of NOW: the owner has columns or fields that it lacks */
 
 	/* Only the loop uses these six, and it may change them. */
 	uint64_t guards_read_us; /* when is_guarded of its columns was last set */

@@ -65,6 +65,14 @@ enum nested_unknown {
 	NESTED_SKIP_EXACT,
 };
 
+struct nested_path {
+	char text[160];
+};
+
+/* "items.price" for MEMBER of SHAPE. A long one is cut. */
+struct nested_path nested_path_of(const struct cell_nested *shape,
+				  const struct cell_nested *member);
+
 /* MEMBER of SHAPE has read a null as zero or empty. */
 typedef void nested_hidden_fn(const struct cell_nested *shape,
 			      const struct cell_nested *member);

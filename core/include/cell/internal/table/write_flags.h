@@ -61,6 +61,8 @@
 #define WRITE_FLAG_TYPED 0x1fffffdeu
 /* In a row that a tool has read: the value has `has_lost_null`. */
 #define WRITE_FLAG_LOST_NULL 0x1fffffddu
+/* There too, with the number 0: the table's view has `is_partial`. */
+#define WRITE_FLAG_PARTIAL 0x1fffffdcu
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"narrow the condition; a program may also leave out ret_n and RETURNING"
