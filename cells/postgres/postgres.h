@@ -31,6 +31,7 @@ struct postgres {
 		uint64_t pairs_max, room_until_ms, admitted_ms, stalled_ms;
 	} hold_pool;
 	bool bypasses_policies; /* as rpc/policies.c saw it last */
+	int64_t settings_hash;  /* the same */
 	bool has_changed;       /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };
@@ -109,7 +110,7 @@ int postgres_count(struct driver_session *s, const struct driver_scan *scan, uin
 int postgres_check_visible(struct driver_session *s, const struct driver_view *view);
 #define BYPASSES_HEAD "SELECT rolbypassrls OR rolsuper"
 #define BYPASSES_TAIL " FROM pg_roles WHERE rolname = current_user"
-/* A job: prepare all statements anew if BYPASSRLS has changed. */
+/* A job: follow a change of BYPASSRLS, or of the settings for new connections. */
 void postgres_policies_follow(struct cell_call *call, struct driver *driver);
 
 /* ---- rpc/commit.c ---- */

@@ -24,6 +24,7 @@ struct pg {
 	struct pg_session *idle;
 	struct pg_waiter *waiters;
 	uint64_t generation; /* statements of an older one are prepared anew */
+	uint64_t epoch;      /* connections of an older one are not used again */
 	uint64_t transaction_seen;
 	struct pg_place {
 		int64_t database; /* its oid */
@@ -76,7 +77,7 @@ struct pg_session {
 	bool is_stale;      /* its statements are to be prepared anew */
 	bool is_pooled;     /* a pooler is between: nothing that is prepared stays */
 	bool lacks_standby; /* a commit of this trip has not waited for the standby */
-	uint64_t generation;
+	uint64_t generation, epoch;
 	size_t n_statements;
 	struct pg_statement statements[PG_STATEMENTS_MAX + PENDING_MAX];
 	uint32_t next_number;

@@ -118,6 +118,11 @@ void pg_forget_statements(struct pg *pg)
 	pg->generation++;
 }
 
+void pg_reconnect(struct pg *pg)
+{
+	pg->epoch++;
+}
+
 /* ---- the queue ----------------------------------------------------------------------------------- */
 
 /* All but one connection may be held for long. */
@@ -239,6 +244,7 @@ static int greet(struct cell_call *call, struct pg_session *session)
 static int session_open(struct cell_call *call, struct pg *pg, struct pg_session **ret)
 {
 	struct pg_session *session = calloc(1, sizeof *session);
+	const uint64_t epoch = pg->epoch;
 	int r = session ? pg_connect(call, pg, &session->conn)
 			: cell_refuse(call, -ENOMEM, "a connection to PostgreSQL");
 
@@ -246,6 +252,7 @@ static int session_open(struct cell_call *call, struct pg *pg, struct pg_session
 		(void)PQsetNoticeReceiver(session->conn, pg_on_notice, session);
 		session->pg = pg;
 		session->generation = pg->generation;
+		session->epoch = epoch;
 		r = greet(call, session);
 	}
 	if (r) {
@@ -359,6 +366,10 @@ static struct pg_session *session_idle(struct cell_call *call, struct pg *pg)
 	while ((session = pg->idle)) {
 		pg->idle = session->next;
 		session->next = NULL;
+		if (session->epoch != pg->epoch) {
+			session_drop(session);
+			continue;
+		}
 		if ((session->is_settling || is_alive(session)) &&
 		    session_freshen(call, session) == 0)
 			return session;

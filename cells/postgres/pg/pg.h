@@ -206,6 +206,8 @@ void pg_saw_transaction(struct pg *pg, uint64_t number);
 
 /* From now on all statements are prepared anew: a table is another than it was. */
 void pg_forget_statements(struct pg *pg);
+/* From now on only new connections are taken. */
+void pg_reconnect(struct pg *pg);
 
 /* --- what a statement takes and gives ------------------------------------------------------
  */

@@ -1,10 +1,17 @@
 /*
- * Row security. Before PostgreSQL 15.19, a prepared statement keeps its policies when the
- * user gets BYPASSRLS, or loses it.
+ * What a connection keeps, though the owner has changed it. Before PostgreSQL 15.19, a
+ * prepared statement keeps its policies when the user gets BYPASSRLS, or loses it. And each
+ * connection keeps the settings that ALTER DATABASE and ALTER ROLE gave it, such as the time
+ * zone.
  */
 #include "../postgres.h"
 
 #include <cell/cell.h>
+
+#define SETTINGS_HASH                                                                        \
+	"(SELECT coalesce(sum(hashtext(setrole::text || setconfig::text)), 0) "              \
+	"FROM pg_db_role_setting WHERE setdatabase IN "                                      \
+	"(0, (SELECT oid FROM pg_database WHERE datname = current_database())))"
 
 /* Returns whether that is a change. */
 static bool bypass_note(struct postgres *postgres, bool bypasses)
@@ -18,6 +25,16 @@ static bool bypass_note(struct postgres *postgres, bool bypasses)
 	return true;
 }
 
+static void settings_note(struct postgres *postgres, int64_t hash)
+{
+	if (hash == postgres->settings_hash)
+		return;
+	postgres->settings_hash = hash;
+	pg_reconnect(postgres->pg);
+	pg_reconnect(postgres->second);
+	pg_reconnect(postgres->held);
+}
+
 void postgres_policies_follow(struct cell_call *call, struct driver *driver)
 {
 	struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
@@ -26,9 +43,12 @@ void postgres_policies_follow(struct cell_call *call, struct driver *driver)
 
 	if (pg_take(call, postgres->pg, false, &session))
 		return;
-	if (pg_do(call, session, BYPASSES_HEAD BYPASSES_TAIL, NULL, 0, &result) == 0 &&
-	    pg_rows(result))
+	if (pg_do(call, session, BYPASSES_HEAD ", " SETTINGS_HASH BYPASSES_TAIL, NULL, 0,
+		  &result) == 0 &&
+	    pg_rows(result)) {
 		(void)bypass_note(postgres, pg_integer(result, 0, 0));
+		settings_note(postgres, pg_integer(result, 0, 1));
+	}
 	pg_give(session);
 }
 

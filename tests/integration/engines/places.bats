@@ -246,7 +246,8 @@ unnoted() {
 
 @test "each row of VALUES gets the type of its column by itself" {
 	postgres_use "CREATE TABLE item (id bigint PRIMARY KEY, at timestamp, rate float8, name varchar(5), tags text[]);
-		DO 'BEGIN EXECUTE format(''ALTER DATABASE %I SET timezone = %L'', current_database(), ''Europe/Berlin''); END'"
+		DO 'BEGIN EXECUTE format(''ALTER DATABASE %I SET timezone = %L'', current_database(), ''Europe/Berlin''); END';
+		SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND datname IS NOT NULL"
 	fill='DELETE FROM item; INSERT INTO item (id) VALUES (1);'
 	local rows="(2, TIMESTAMPTZ '2020-06-01 12:00Z'), (3, TIMESTAMP '2020-03-29 02:30'), (4, '2020-06-01 12:00+05'), (5, NULL)"
 	build <<-END

@@ -99,6 +99,19 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 	[ "$(rows name)" = '1|BC' ]
 }
 
+zone_is() { for _ in {1..10}; do [ "$(./shop)" = "$1" ] || return; done; }
+
+@test "the connections follow a new time zone of the database" {
+	sql 'CREATE TABLE item (id int PRIMARY KEY)'
+	build '' '[[postgres::query("SELECT current_setting($$TimeZone$$)")]] int zone(struct cell_call *call, const char **ret);' \
+		'const char *name = ""; err = zone(call, &name); puts(name);'
+	./shop
+	sql "ALTER DATABASE postgres SET timezone = 'Asia/Tokyo'"
+	until_so 30 zone_is Asia/Tokyo
+	sql "ALTER ROLE CURRENT_USER SET timezone = 'Europe/Berlin'"
+	until_so 30 zone_is Europe/Berlin
+}
+
 @test "a time is the same instant in each column, and SQL converts as psql does" {
 	sql "CREATE TABLE item (id int PRIMARY KEY, ts timestamp, tz timestamptz, span interval DEFAULT '1 day');
 		INSERT INTO item VALUES (1, NULL, NULL), (2, NULL, NULL), (3, NULL, '1970-01-01 00:00+00');
