@@ -55,6 +55,8 @@ hold() {
 		n=$(sql 'SELECT count(DISTINCT at) FROM cell.changes')
 		echo "$verb: $n transactions"
 		((n <= 40))
+		# No batch has more than half of the callers.
+		gives 0 sql 'SELECT count(*) FROM cell.changes WHERE n >= 50'
 		[ "$verb" != increment ] || gives 0 sql 'SELECT count(*) FROM item WHERE n <> 1000 - id'
 	done
 	gives 0 sql 'SELECT count(*) FROM item'
