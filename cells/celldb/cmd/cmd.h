@@ -150,6 +150,19 @@ void db_stopped_note(struct command *command, const struct facts *only);
  */
 int db_check_node(struct command *command, const char *store, const char *name);
 
+/* ---- loss.c ---- */
+
+/* VALUES are decoded from ROW. Apply its flags for NULL lists and lost nulls. */
+void db_row_flags_read(const struct db_table *table, struct cell_bytes row,
+		       struct value *values);
+/* VALUES leave the database. Warn once for each column that has `has_lost_null`. */
+void db_lost_nulls_warn(const struct db_table *table, const struct value *values);
+/* Databases spell numbers in their own ways. JSON that does not fit is shown as it is. */
+void db_normal_form_take(const struct db_table *table, const struct schema_column *column,
+			 struct value *value);
+/* Warn once if a new document of MongoDB will not hold GIVEN in its column I. */
+void db_document_warn(const struct db_table *table, size_t i, const struct value *given);
+
 /* ---- owner.c. IS_GIVEN says for each column whether the input names it. ---- */
 
 /* Set `has_owner`. */
@@ -164,13 +177,6 @@ enum db_scope { DB_SCOPE_KEY, DB_SCOPE_REQUIRED, DB_SCOPE_ALL };
 /* Give VALUES the database's defaults for such columns of SCOPE. */
 int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum db_scope scope,
 		      struct value *values);
-
-/* VALUES are decoded from ROW. Make those lists NULL that are NULL in the owner's database.
- */
-void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
-			struct value *values);
-/* VALUES leave the database. Warn once for each column that has `has_lost_null`. */
-void db_lost_nulls_warn(const struct db_table *table, const struct value *values);
 
 bool db_list_is_empty(const struct schema_column *column, const struct value *value);
 
@@ -256,8 +262,6 @@ int db_personal_seal(const struct db_table *table, struct table_commit_request *
 /* A new reference, never NULL but for want of memory. Integers that a double cannot hold are
  * text, as are NaN and the infinities; bytes are base64. */
 json_t *db_row_json(const struct db_table *table, const struct value *values);
-/* Warn once if a new document of MongoDB will not hold GIVEN in its column I. */
-void db_document_warn(const struct db_table *table, size_t i, const struct value *given);
 
 /* The way back. Both forms of a number are read. The error names the column. */
 int db_value_from_json(const struct db_table *table, const struct table_column *column,

@@ -5,7 +5,6 @@
 #include <cell/codec.h>
 #include <cell/internal/decimal_text.h>
 #include <cell/internal/rfc3339.h>
-#include <cell/internal/table/engine.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/value_json.h>
 #include <errno.h>
@@ -17,63 +16,6 @@
 
 /* ---- writing ---- */
 
-/* Whether both are the same JSON, in any spelling. */
-static bool json_is_same(const struct value *a, const struct value *b)
-{
-	const size_t flags = JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL;
-	json_t *first = json_loadb((const char *)a->bytes, a->len, flags, NULL);
-	json_t *second = json_loadb((const char *)b->bytes, b->len, flags, NULL);
-	const bool is_same = json_equal(first, second);
-
-	json_decref(first);
-	json_decref(second);
-	return is_same;
-}
-
-/* Databases spell numbers in their own ways. JSON that does not fit is shown as it is. */
-static void normal_form_take(const struct db_table *table, const struct schema_column *column,
-			     struct value *value)
-{
-	static bool has_warned[SCHEMA_COLUMNS_MAX];
-	const size_t i = (size_t)(column - table->schema->columns);
-	const struct value stored = *value;
-
-	if (nested_finish(column->nested, value, NESTED_REFUSE, cell_arena(table->call),
-			  NULL))
-		return;
-	if (has_warned[i] || !db_has_sql_owner(table) || json_is_same(&stored, value))
-		return;
-	has_warned[i] = true;
-	out_print(
-		&table->command->err, OUT_PLAIN,
-		"%s: warning: %s.%s is read as its struct, which drops nulls and adds missing "
-		"members; `cell db scan %s:%s/%s --csv` has the stored JSON\n",
-		table->command->name, table->info->name, column->told->name,
-		table->engine->name, table->info->store, table->info->name);
-}
-
-void db_document_warn(const struct db_table *table, size_t i, const struct value *given)
-{
-	static bool has_warned[SCHEMA_COLUMNS_MAX];
-	const struct schema_column *column = &table->schema->columns[i];
-	struct value normal = *given;
-
-	if (has_warned[i])
-		return;
-	if (given->kind != VALUE_NULL &&
-	    (!column->nested ||
-	     nested_finish(column->nested, &normal, NESTED_REFUSE, cell_arena(table->call),
-			   NULL) ||
-	     json_is_same(given, &normal)))
-		return;
-	has_warned[i] = true;
-	out_print(&table->command->err, OUT_PLAIN,
-		  "%s: warning: a new document leaves out the nulls of %s.%s%s; "
-		  "mongodump and mongorestore keep documents as they are\n",
-		  table->command->name, table->info->name, column->told->name,
-		  column->nested ? ", and has each member of its struct" : "");
-}
-
 json_t *db_row_json(const struct db_table *table, const struct value *values)
 {
 	json_t *row = json_object();
@@ -84,7 +26,7 @@ json_t *db_row_json(const struct db_table *table, const struct value *values)
 		struct value value = values[i];
 
 		if (column->nested && value.kind == VALUE_TEXT)
-			normal_form_take(table, column, &value);
+			db_normal_form_take(table, column, &value);
 		(void)json_object_set_new(row, column->told->name,
 					  value.kind == VALUE_NULL && !column->told->nullable
 						  ? json_null()

@@ -36,55 +36,6 @@ int db_owner_read(struct db_table *table)
 	return r;
 }
 
-static void partial_warn(const struct db_table *table)
-{
-	static const struct table_table *warned;
-
-	if (warned == table->schema->told)
-		return;
-	warned = table->schema->told;
-	out_print(
-		&table->command->err, OUT_PLAIN,
-		"%s: warning: %s has columns or fields that its struct lacks, and these are left "
-		"out; the database's own dump has them\n",
-		table->command->name, table->info->name);
-}
-
-void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
-			struct value *values)
-{
-	if (table->is_exported && table->has_owner &&
-	    row_has_flag(row, WRITE_FLAG_PARTIAL, 0))
-		partial_warn(table);
-	for (size_t i = 0; table->engine && i < table->schema->n_columns; i++) {
-		const struct schema_column *column = &table->schema->columns[i];
-
-		if (db_list_is_empty(column, &values[i]) &&
-		    row_has_flag(row, WRITE_FLAG_NULL_LIST, column->told->number))
-			values[i] = (struct value){ .kind = VALUE_NULL };
-		if (!db_has_sql_owner(table) && table->has_owner)
-			values[i].has_lost_null =
-				row_has_flag(row, WRITE_FLAG_LOST_NULL, column->told->number);
-	}
-}
-
-void db_lost_nulls_warn(const struct db_table *table, const struct value *values)
-{
-	static const struct table_column *warned[SCHEMA_COLUMNS_MAX];
-
-	for (size_t i = 0; i < table->schema->n_columns; i++) {
-		const struct table_column *column = table->schema->columns[i].told;
-
-		if (!values[i].has_lost_null || warned[i] == column)
-			continue;
-		warned[i] = column;
-		out_print(&table->command->err, OUT_PLAIN,
-			  "%s: warning: %s.%s has a null, which this does not keep; "
-			  "mongodump keeps documents as they are\n",
-			  table->command->name, table->info->name, column->name);
-	}
-}
-
 bool db_is_left(const struct db_table *table, const bool *is_given, size_t i)
 {
 	const struct schema_column *column = &table->schema->columns[i];
@@ -135,8 +86,8 @@ int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum d
 				  cell_arena(table->call), &table->command->error);
 	if (r < 0)
 		return r;
-	db_null_lists_read(table, (struct cell_bytes){ .at = out.row, .len = out.n_row },
-			   defaults);
+	db_row_flags_read(table, (struct cell_bytes){ .at = out.row, .len = out.n_row },
+			  defaults);
 	for (size_t i = 0; i < schema->n_columns; i++)
 		if (db_is_left(table, is_given, i) && is_in_scope(&schema->columns[i], scope))
 			values[i] = defaults[i];

@@ -188,8 +188,8 @@ int db_row_decode(const struct db_table *table, const uint8_t *bytes, size_t len
 	r = row_decode(table->schema, bytes, len, values, cell_arena(table->call),
 		       &table->command->error);
 	if (r == 0)
-		db_null_lists_read(table, (struct cell_bytes){ .at = bytes, .len = len },
-				   values);
+		db_row_flags_read(table, (struct cell_bytes){ .at = bytes, .len = len },
+				  values);
 
 	/* It is the database's word, not something that was typed. */
 	return r == CELL_INVALID_ARGUMENT ? table->command->error.code = CELL_INTERNAL : r;
