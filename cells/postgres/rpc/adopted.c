@@ -12,12 +12,14 @@
 /* For a smaller one, the catalog only helps with an update that changes nothing. */
 #define GUARDS_KNOWN_US 1000000
 
+#define FIRES_SQL                                                                            \
+	"tgenabled <> 'D' AND (NOT tgisinternal OR tgconstraint = 0) "                       \
+	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid"
 #define TREE_SQL                                                                             \
 	"WITH tree (id) AS (SELECT $1::text::regclass UNION "                                \
 	"SELECT relid FROM pg_partition_tree($1::text::regclass)), "                         \
 	"fired AS (SELECT t.* FROM pg_trigger t JOIN tree ON tgrelid = id "                  \
-	"WHERE tgenabled <> 'D' AND (NOT tgisinternal OR tgconstraint = 0) "                 \
-	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid) "
+	"WHERE " FIRES_SQL ") "
 
 /* ---- traits ---- */
 
@@ -47,11 +49,16 @@ static const char traits_sql[] = TREE_SQL
 	"JOIN pg_proc p ON p.oid = called[1]::oid WHERE provolatile <> 'i'))"
 	") AS unsteady (name) ON true";
 
-/* In tgtype, 7 means BEFORE INSERT for each row. 4, 16 and 8 are the kinds of writes. */
-const char adopted_triggers_sql[] = TREE_SQL
+/*
+ * In tgtype, 7 means BEFORE INSERT for each row. 4, 16 and 8 are the kinds of writes. Each
+ * exec runs this, and the hash tables of TREE_SQL would cost more than the search.
+ */
+const char adopted_triggers_sql[] =
 	"SELECT count(*) > 0, count(*) FILTER (WHERE tgtype & 7 = 7) > 0, "
 	"coalesce(bit_or(tgtype) FILTER (WHERE tgtype & 1 = 0 "
-	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM fired WHERE tgenabled <> 'R'";
+	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM pg_trigger "
+	"WHERE tgrelid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree($1::text::regclass)) "
+	"|| $1::text::regclass::oid) AND tgenabled <> 'R' AND " FIRES_SQL;
 
 /* A function's text without strings, comments, and words that only look like statements. */
 #define CODE_SQL                                                                             \

@@ -12,6 +12,9 @@
 	"bool_or(abs(extract(epoch FROM clock_timestamp() - prepared)) < 1) "                \
 	"FROM pg_prepared_xacts WHERE database = current_database() AND "
 
+/* Mostly there is none. The function behind that view tells so without its joins. */
+#define ANY_PREPARED "SELECT FROM pg_prepared_xact() WHERE gid LIKE 'cell\\_%'"
+
 /* The relation of the lock `l`, and its name. */
 #define JOIN_RELATION                                                                        \
 	"JOIN pg_class c ON c.oid = l.relation JOIN pg_namespace n ON n.oid = c.relnamespace "
@@ -55,8 +58,10 @@ static int look(struct cell_call *call, struct pg_session *session, const char *
 {
 	const struct pg_value value = pg_text_value(*names);
 	const struct pg_result *result;
-	int r;
+	int r = pg_do(call, session, ANY_PREPARED, NULL, 0, &result);
 
+	if (r || !pg_rows(result))
+		return r;
 	if (**names)
 		r = pg_do(call, session, PREPARED "gid = ANY ($1::text[])", &value, 1,
 			  &result);
