@@ -1,4 +1,4 @@
-/* What a struct does not hold of an owner's rows. The commands warn of each loss once. */
+/* A struct may not hold all of an owner's row. The commands warn of each loss once. */
 #include "cmd.h"
 
 #include <cell/cell.h>

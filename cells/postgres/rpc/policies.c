@@ -1,8 +1,7 @@
 /*
- * What a connection keeps, though the owner has changed it. Before PostgreSQL 15.19, a
- * prepared statement keeps its policies when the user gets BYPASSRLS, or loses it. And each
- * connection keeps the settings that ALTER DATABASE and ALTER ROLE gave it, such as the time
- * zone.
+ * A connection misses some changes of the owner. Before PostgreSQL 15.19, a prepared
+ * statement keeps its policies when the user gets BYPASSRLS, or loses it. And each connection
+ * keeps the settings that ALTER DATABASE and ALTER ROLE gave it, such as the time zone.
  */
 #include "../postgres.h"
 

@@ -1,5 +1,4 @@
-/* What a program logs once, since its calls succeed but may not mean what its author thinks.
- */
+/* A program logs these warnings once. The call succeeds, but its result may surprise. */
 #pragma once
 
 #include <cell/nested.h>
