@@ -183,7 +183,7 @@ static int known_groups_count(const struct item *item, struct stream *self,
 		    (item->group_name && group != item->group))
 			continue;
 		r = group_count(group, call, &waiting);
-		if (r < 0)
+		if (r)
 			return r;
 		amount->waiting = MAX(amount->waiting, waiting);
 		*has_group = true;
