@@ -26,7 +26,9 @@ RELEASED_CLIENTS := $(wildcard cells/coord/client/*.c cells/dht/client/*.c)
 LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/runtime/%/*.c)) $(RELEASED_CLIENTS)) $(LIBCELL_GEN_OBJECTS)
 # crash_stack.o gets private copies of gcc's libbacktrace and unwinder, so that no program has
 # to link or load a library for them. Without libbacktrace, a crash report has only addresses.
-LIBBACKTRACE := $(filter /%,$(shell $(CC) -print-file-name=libbacktrace.a 2>/dev/null))
+# Not every build of gcc has that library. Then the one of the system's gcc serves.
+LIBBACKTRACE := $(or $(filter /%,$(shell $(CC) -print-file-name=libbacktrace.a 2>/dev/null)), \
+	$(lastword $(wildcard /usr/lib/gcc/$(shell $(CC) -print-multiarch 2>/dev/null)/*/libbacktrace.a)))
 CRASH_STACK := $(O)/obj/core/runtime/libcell/call/crash_stack
 $(CRASH_STACK).o: private CELL_CPPFLAGS += $(LIBBACKTRACE:%/libbacktrace.a=-DLIBBACKTRACE_HEADER='"%/include/backtrace.h"')
 $(CRASH_STACK).o: private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)

@@ -69,8 +69,11 @@ for clang_header in /usr/lib/llvm-*/include/clang-c/Index.h; do
 	[ ! -e "$clang_header" ] || flags="$flags -isystem ${clang_header%/clang-c/Index.h}"
 	break
 done
-backtrace_header=$(gcc -print-file-name=include/backtrace.h)
-[ ! -e "$backtrace_header" ] || flags="$flags -DLIBBACKTRACE_HEADER=\"$backtrace_header\""
+for backtrace_header in "$(gcc -print-file-name=include/backtrace.h)" /usr/lib/gcc/*/*/include/backtrace.h; do
+	[ -e "$backtrace_header" ] || continue
+	flags="$flags -DLIBBACKTRACE_HEADER=\"$backtrace_header\""
+	break
+done
 test_flags="-Itests/lib $(printf -- '-I%s ' core/*/) -Icells -I."
 
 cat >"$temp/one.sh" <<'SH'
@@ -95,7 +98,9 @@ public)
 		$CC -std=$std $strict "$TEMP/$$.c" || wrong "not clean as $std"
 		$CLANG -std=$std $strict "$TEMP/$$.c" || wrong "not clean as $std (clang)"
 	done
-	$CXX -std=c++17 $strict "$TEMP/$$.cc" || wrong "not clean as C++"
+	for std in c++17 c++23; do
+		$CXX -std=$std $strict "$TEMP/$$.cc" || wrong "not clean as $std"
+	done
 	;;
 header)
 	printf '#include "%s"\n' "$PWD/$file" >"$TEMP/$$.c"
