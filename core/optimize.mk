@@ -109,6 +109,13 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,migrate_shared tapped
 # These run once for a request, which then waits for a database.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key by_key_read commit query reading request) \
 	cells/postgres/rpc/batch.c cells/postgres/pg/statement.c
+# These load a schema, or check a document that is then cached.
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/graphql/%.c,binding/abstract binding/api binding/shape binding/types \
+	execution/introspect graph language/*))
+# These serve a declaration, a release, a schedule or the owner.
+SMALL_SOURCES += $(patsubst %,cells/stream/%.c,declare erase fit merge move release report) \
+	$(patsubst %,cells/http/%.c,follow grpc/reflection site/order site/sites) $(patsubst %,cells/jobs/%.c,cron cut rpc_change rpc_read) \
+	$(patsubst %,cells/celldb/%.c,move/mover move/order move/plan move/rows move/service move/transfer raft/audit raft/keys rpc/admin rpc/history)
 SMALL_OBJECTS := $(call objects,$(filter-out $(TINY_SOURCES) core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
