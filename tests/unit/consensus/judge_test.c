@@ -6,7 +6,7 @@
 
 static const struct found_record voter = { .member = 7,
 					   .state = FOUND_MEMBER,
-					   .cluster = "twelve bytes\0\0\0\1",
+					   .cluster = { 't', 'w', 'e', 'l', 'v', 'e', ' ', 'b', 'y', 't', 'e', 's', [15] = 1 },
 					   .has_voted = true };
 
 static struct consensus_standing member(const char *node, uint64_t term, uint64_t index)

@@ -4,7 +4,7 @@
 
 static const struct found_record old = { .member = 7,
 					 .state = FOUND_MEMBER,
-					 .cluster = "twelve bytes\0\0\0\1",
+					 .cluster = { 't', 'w', 'e', 'l', 'v', 'e', ' ', 'b', 'y', 't', 'e', 's', [15] = 1 },
 					 .has_voted = true };
 
 TEST(a_hundred_recoveries_each_succeed_all_before)

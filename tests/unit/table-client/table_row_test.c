@@ -479,7 +479,7 @@ TEST(only_equal_keys_have_equal_hashes)
 		{ .text = "" },
 		{ .text = NULL, .real64 = -0.0, .real32 = -0.0f },
 		{ .text = "a long text", .code = "a", .block = { 1 }, .int32 = -1 },
-		{ .text = copy, .code = "a\0c", .boolean = true, .uint32 = 1 },
+		{ .text = copy, .code = { 'a', 0, 'c' }, .boolean = true, .uint32 = 1 },
 		{ .text = "a long test", .real64 = 1, .int64 = (int64_t)1 << 40 },
 		{ .has_age = true, .code = "b", .uint64 = (uint64_t)1 << 40 },
 		{ .has_age = true, .age = 1, .real32 = 1 },
