@@ -159,6 +159,8 @@ static void add_system(struct words *words, const struct sandbox_plan *plan)
 		else
 			words_add(words, "--ro-bind", link->path, link->path);
 	}
+	for (size_t i = 0; i < plan->n_system; i++)
+		words_add(words, "--ro-bind-try", plan->system[i], plan->system[i]);
 	for (size_t i = 0; i < sizeof always / sizeof always[0]; i++)
 		words_add(words, "--ro-bind-try", always[i], always[i]);
 	if (plan->passwd_fd >= 0)
@@ -240,6 +242,8 @@ static const char *state_link(const struct sandbox_plan *plan)
 		is_free &= !overlaps(path, taken[i]);
 	for (size_t i = 0; i < plan->n_links; i++)
 		is_free &= !overlaps(path, plan->links[i].path);
+	for (size_t i = 0; i < plan->n_system; i++)
+		is_free &= !overlaps(path, plan->system[i]);
 	for (size_t i = 0; i < plan->n_mounts; i++)
 		is_free &= !overlaps(path, plan->mounts[i].path);
 	return is_free ? path : NULL;

@@ -75,6 +75,8 @@ struct sandbox_plan {
 	size_t n_links;
 	const struct sandbox_mount *mounts;
 	size_t n_mounts;
+	const char **system; /* more folders of the system: see system.h */
+	size_t n_system;
 	const char *hidden[2]; /* the node's folders that lie below /usr; or NULL */
 	const struct sandbox_library *libraries;
 	size_t n_libraries;

@@ -39,6 +39,7 @@
 #include "scratch.h"
 #include "seccomp.h"
 #include "secrets.h"
+#include "system.h"
 #include "user.h"
 #include "variables.h"
 
@@ -376,11 +377,13 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		plan->etc = NULL;
 		plan->app = files->mounts.folder;
 		plan->tmp = sandbox->scratch.path;
-		return 0;
+		return system_folders_find(plan, &sandbox->arena, err);
 	}
 	if (options->build.folder)
 		plan_build(plan);
 	r = mounts_hide_node(plan, &sandbox->arena, err);
+	if (r == 0)
+		r = system_folders_find(plan, &sandbox->arena, err);
 	if (r == 0)
 		r = plan_text(sandbox, &plan->passwd_fd, "passwd",
 			      sandbox_passwd(plan, &sandbox->arena), err);
