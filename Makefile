@@ -126,7 +126,7 @@ OPTIMIZE := $(if $(SAN),-Og,-O2)
 CELL_CPPFLAGS := -D_GNU_SOURCE -Icore/include -I$(O)/gen
 CELL_CFLAGS := -std=gnu2x $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
 	-ffp-contract=off -fstack-protector-strong $(WARNINGS)
-CELL_LDFLAGS := -Wl,--as-needed -Wl,--hash-style=gnu -Wl,-z,relro -Wl,-z,now
+CELL_LDFLAGS := -Wl,--as-needed -Wl,--build-id -Wl,--hash-style=gnu -Wl,-z,relro -Wl,-z,now
 DROP_UNUSED := -Wl,--gc-sections
 # Packed relocations make each program about 6 % smaller. glibc reads them from 2.36 on.
 PACKED_RELOCATIONS := $(shell exec 2>/dev/null; $$($(CC) -print-prog-name=ld) --help | grep -q pack-relative-relocs && \

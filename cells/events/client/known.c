@@ -4,6 +4,7 @@
 #include "events.cell.h"
 
 #include <cell/facts.h>
+#include <cell/memo.h>
 #include <cell/origin.h>
 #include <link.h>
 #include <stdlib.h>
@@ -43,7 +44,25 @@ static uint64_t hash_add(uint64_t hash, const void *bytes, size_t len)
 	return hash;
 }
 
-/* Hash the code and constants of the object that has our table. They include its build id. */
+static bool has_build_id(const struct dl_phdr_info *info)
+{
+	const struct {
+		ElfW(Word) type;
+		char name[sizeof ELF_NOTE_GNU];
+	} note = { .type = NT_GNU_BUILD_ID, .name = ELF_NOTE_GNU };
+
+	for (const ElfW(Phdr) *it = info->dlpi_phdr; it < info->dlpi_phdr + info->dlpi_phnum; it++)
+		if (it->p_type == PT_NOTE &&
+		    memmem((const void *)(info->dlpi_addr + it->p_vaddr), /* NOLINT */
+			   it->p_memsz, &note, sizeof note))
+			return true;
+	return false;
+}
+
+/*
+ * Hash the code and constants of the object that has our table. They include its build id.
+ * Without one, they miss the first values of variables.
+ */
 static int on_object(struct dl_phdr_info *info, size_t size, void *userdata)
 {
 	uint64_t *hash = userdata;
@@ -61,6 +80,12 @@ static int on_object(struct dl_phdr_info *info, size_t size, void *userdata)
 					 (const void *)(info->dlpi_addr +
 							it->p_vaddr), /* NOLINT */
 					 it->p_filesz);
+	if (is_ours && !has_build_id(info)) {
+		uint8_t id[CELL_DIGEST_BYTES];
+
+		cell_program_id(id);
+		*hash = hash_add(*hash, id, sizeof id);
+	}
 	return is_ours;
 }
 

@@ -18,7 +18,7 @@ struct table_commit_request;
 void cell_digest(const uint8_t key[CELL_DIGEST_BYTES], const void *bytes, size_t len,
 		 uint8_t ret_digest[CELL_DIGEST_BYTES]);
 
-/* The build ids of the program and its libraries, as one. Random if the program has none. */
+/* The build ids of the program and its libraries, as one. A digest stands for a missing one. */
 void cell_program_id(uint8_t ret_id[CELL_DIGEST_BYTES]);
 
 /* As cell_now_ns(), but cheaper, and up to one tick of the kernel ahead. */

@@ -1,15 +1,22 @@
-/* Which program this is: the build id that the linker put into it. */
+/* Which program this is: the build id that the linker put into it, or else a digest. */
 #include "macro_work.h"
 
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
 #include <cell/memo.h>
 #include <elf.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <link.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#define ID_BYTES_MAX 64
 
 struct build_id {
-	const uint8_t *bytes;
+	uint8_t bytes[ID_BYTES_MAX];
 	size_t len;
 };
 
@@ -35,7 +42,8 @@ static bool find_note(const uint8_t *notes, size_t len, size_t align, struct bui
 			return false;
 		if (note.n_type == NT_GNU_BUILD_ID && note.n_namesz == sizeof ELF_NOTE_GNU &&
 		    memcmp(notes + name, ELF_NOTE_GNU, sizeof ELF_NOTE_GNU) == 0) {
-			*ret = (struct build_id){ notes + body, note.n_descsz };
+			ret->len = MIN(note.n_descsz, sizeof ret->bytes);
+			memcpy(ret->bytes, notes + body, ret->len);
 			return true;
 		}
 		at = round_up(end, align);
@@ -43,20 +51,64 @@ static bool find_note(const uint8_t *notes, size_t len, size_t align, struct bui
 	return false;
 }
 
+static const uint8_t *segment_of(const struct dl_phdr_info *info, const ElfW(Phdr) *header)
+{
+	return (const uint8_t *)(info->dlpi_addr + header->p_vaddr); /* NOLINT */
+}
+
+static void digest_add(uint8_t digest[CELL_DIGEST_BYTES], const void *bytes, size_t len)
+{
+	uint8_t before[CELL_DIGEST_BYTES];
+
+	memcpy(before, digest, sizeof before);
+	cell_digest(before, bytes, len, digest);
+}
+
+/*
+ * Not each linker writes a build id. The code comes from memory, since a library's file may
+ * have been replaced. Only the file has the first values of variables.
+ */
+static struct build_id digest_of(const struct dl_phdr_info *info)
+{
+	cell_cleanup(fd_close) int fd =
+		open(*info->dlpi_name ? info->dlpi_name : "/proc/self/exe", O_RDONLY | O_CLOEXEC);
+	struct build_id id = { .len = CELL_DIGEST_BYTES };
+	uint8_t part[4096];
+
+	for (size_t i = 0; i < info->dlpi_phnum; i++) {
+		const ElfW(Phdr) *header = &info->dlpi_phdr[i];
+
+		if (header->p_type != PT_LOAD)
+			continue;
+		if ((header->p_flags & (PF_R | PF_W)) == PF_R) {
+			digest_add(id.bytes, segment_of(info, header), header->p_filesz);
+			continue;
+		}
+		for (size_t at = 0; at < header->p_filesz; at += sizeof part) {
+			const size_t len = MIN(sizeof part, header->p_filesz - at);
+
+			if (pread(fd, part, len, (off_t)(header->p_offset + at)) != (ssize_t)len)
+				return (struct build_id){ .len = 0 };
+			digest_add(id.bytes, part, len);
+		}
+	}
+	return id;
+}
+
+/* Its length is 0 if it has none, and its file cannot be read. */
 static struct build_id build_id_of(const struct dl_phdr_info *info)
 {
-	struct build_id id = { NULL, 0 };
+	struct build_id id;
 
 	for (size_t i = 0; i < info->dlpi_phnum; i++) {
 		const ElfW(Phdr) *header = &info->dlpi_phdr[i];
 
 		if (header->p_type == PT_NOTE &&
-		    find_note((const uint8_t *)(info->dlpi_addr +
-						header->p_vaddr), /* NOLINT */
-			      header->p_memsz, header->p_align == 8 ? 8 : 4, &id))
-			break;
+		    find_note(segment_of(info, header), header->p_memsz,
+			      header->p_align == 8 ? 8 : 4, &id))
+			return id;
 	}
-	return id;
+	return digest_of(info);
 }
 
 struct search {
@@ -76,17 +128,18 @@ static int on_object(struct dl_phdr_info *info, size_t, void *userdata)
 	return 0;
 }
 
-/* The kernel's own library has no path, and differs from machine to machine. */
 static int on_each(struct dl_phdr_info *info, size_t, void *userdata)
 {
-	struct build_id id = build_id_of(info);
-	uint8_t *all = userdata, before[CELL_DIGEST_BYTES];
+	struct build_id id;
 
-	memcpy(before, all, sizeof before);
-	if (!*info->dlpi_name && !id.len)
-		randombytes_buf(all, CELL_DIGEST_BYTES);
-	else if (id.len && (!*info->dlpi_name || strchr(info->dlpi_name, '/')))
-		cell_digest(before, id.bytes, id.len, all);
+	/* The kernel's own library has no path, and differs from machine to machine. */
+	if (*info->dlpi_name && !strchr(info->dlpi_name, '/'))
+		return 0;
+	id = build_id_of(info);
+	if (id.len)
+		digest_add(userdata, id.bytes, id.len);
+	else
+		randombytes_buf(userdata, CELL_DIGEST_BYTES);
 	return 0;
 }
 

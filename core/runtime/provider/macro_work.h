@@ -80,7 +80,7 @@ int macro_digest(struct cell_arena *arena, const struct cell_message_type *type,
 
 /*
  * The build id of this program, mixed with that of libcell.so.0 if it uses that. *RET_ID is in
- * ARENA; *RET_LEN is 0 if the program was linked without one. Returns 0 or -ENOMEM.
+ * ARENA; *RET_LEN is 0 if it has none, and its file cannot be read. Returns 0 or -ENOMEM.
  */
 int macro_program(struct cell_arena *arena, const uint8_t **ret_id, size_t *ret_len);
 

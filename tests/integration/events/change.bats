@@ -81,6 +81,17 @@ all_stories() {
 	[ "$(branch 4)" = 200 ]
 }
 
+@test "without a build id, a new first value of a variable ends the snapshots" {
+	libs+=' -Wl,--build-id=none'
+	bank_start '$a int rate = 1;'
+	deposit 4 2 100
+	bank_restart
+	[ "$(loaded 4 '.applied // 0')" = 0 ]
+	bank_build '$a int rate = 2;'
+	bank_restart
+	[ "$(loaded 4 '.applied // 0')" = 100 ]
+}
+
 @test "events, a snapshot and positions of format 1 go on" {
 	gunzip <"$CELL_TOP/tests/formats/events-1.gz" >"$dir/backup"
 	cell db -q restore "$dir/backup"
