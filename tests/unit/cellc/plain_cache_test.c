@@ -63,7 +63,7 @@ static void begin(void)
 
 static void setup(void)
 {
-	static const char *const words[] = { "gcc", NULL };
+	static const char *const words[] = { "/usr/bin/gcc", NULL };
 
 	cell_arena_init(&arena, 0);
 	scratch_enter();

@@ -175,6 +175,10 @@ TEST(the_bank_does_what_it_says, .times = N_COMPILERS)
 /* --- every kind ---------------------------------------------------------------------- */
 
 static const char wide[] =
+	/* The default of iso fills its array. cellc silences all warnings of generated text. */
+	"#if __GNUC__ >= 15\n"
+	"#pragma GCC diagnostic ignored \"-Wunterminated-string-initialization\"\n"
+	"#endif\n"
 	"enum kind { PLAIN = 0, FANCY = 3 };\n"
 	"typedef enum { RED, GREEN } color_t;\n"
 	"typedef int64_t money;\n"
