@@ -91,13 +91,20 @@ class BlockingChannel(Channel):
         super().after_fork()
 
     def _locked(self, action: Callable[..., T], *args: object) -> T:
-        with self._lock:
-            try:
-                result = action(*args)
-            except BaseException:
-                # A signal handler can raise anywhere, even before we store what recv returned.
+        # Python 3.14 can run a signal handler after `with` has taken a lock, but before its
+        # block. Nothing would release the lock. So one call of C takes it and notes that.
+        held: list[bool] = []
+        try:
+            held.extend(map(self._lock.acquire, (True,)))
+            result = action(*args)
+        except BaseException:
+            # A signal handler can raise anywhere, even before we store what recv returned.
+            if held:
                 self._reset(UnavailableError("an interrupt closed the connection"))
-                raise
+            raise
+        finally:
+            if held:
+                self._lock.release()
         if self._posted:
             self.run(self._run_posted)
         return result
