@@ -66,8 +66,14 @@ class ServerCall {
       if (this.#method.serverStreams || isThenable(result)) void this.#answerLater(result);
       else this.#reply(result);
     } catch (error) {
+      this.#renewScope();
       this.#onThrow(error);
     }
+  }
+
+  /** Since Node 24, a scope has only the stores that were entered before it was made. */
+  #renewScope() {
+    this.#scope = new AsyncResource("cell.call");
   }
 
   /** @param {Frame} item */
@@ -118,6 +124,7 @@ class ServerCall {
 
   /** @param {unknown} result */
   async #answerLater(result) {
+    this.#renewScope();
     this.deadline.watch(() => {
       this.abort(
         new CellError(Status.DEADLINE_EXCEEDED, `${this.#method.name}: no answer in time`),
