@@ -234,11 +234,15 @@ check-influx: everything $(TEST_TOOLS)
 
 # ONNXRUNTIME names an installation of that library. One story downloads a model of 90 MB.
 ML_PYTHON ?= $(abspath $(O))/ml-python/bin/python
+# onnxruntime has no build for Python 3.15, so .python-version says 3.14.
+# MLServer accepts no Python after 3.12, so it gets Debian's.
 .PHONY: ml-tools
 ml-tools:
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-ml)
-	@[ -x $(dir $(ML_PYTHON))mlserver ] || { python3 -m venv $(O)/ml-python && \
-		$(ML_PYTHON) -m pip -q install huggingface_hub mlserver onnxruntime skl2onnx; }
+	@$(ML_PYTHON) -c 'import skl2onnx' 2>/dev/null || { python3 -m venv $(O)/ml-python && \
+		$(ML_PYTHON) -m pip -q install huggingface_hub onnxruntime skl2onnx; }
+	@[ -x $(O)/ml-server/bin/mlserver ] || { /usr/bin/python3 -m venv $(O)/ml-server && \
+		$(O)/ml-server/bin/pip -q install mlserver==1.7.1 onnxruntime; }
 
 check-ml: everything $(TEST_TOOLS) ml-tools
 	@: >$(O)/$@.txt
@@ -353,7 +357,7 @@ check-chain: everything $(TEST_TOOLS) $(O)/lib/cells/chain.a
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@[ -x $(ETH_TOOLS)/node_modules/.bin/solcjs ] || \
 		npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ETH_TOOLS) \
-		@foundry-rs/anvil@1.7.1 @openzeppelin/contracts@5.7.0 ethers@6.17.0 solc@0.8.39
+		@foundry-rs/anvil@1.7.1 @openzeppelin/contracts@5.7.0 ethers@6.18.0 solc@0.8.39
 	@O=$(O) ETH_TOOLS=$(ETH_TOOLS) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
 		sh tests/run.sh $(CHAIN_STORIES)
 

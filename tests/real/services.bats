@@ -16,7 +16,8 @@ setup_file() {
 	[ ! -e "$tools/ready" ] || return 0
 	npm install --silent --ignore-scripts --prefix "$tools/express" express@5 socket.io@4
 	npm install --silent --ignore-scripts --prefix "$tools/clients" socket.io-client@4 playwright-core@1.66.1
-	python3 -m venv "$tools/venv"
+	# The sandbox runs these packages with Debian's Python.
+	/usr/bin/python3 -m venv "$tools/venv"
 	"$tools/venv/bin/pip" -q install --target "$tools/django" django gunicorn psycopg2-binary pymemcache whitenoise
 	touch "$tools/ready"
 }
@@ -108,7 +109,7 @@ express_deploy() {
 # django_write: the project of `startproject`, with a database, a cache and a proxy before it
 django_write() {
 	cp -r "$tools/django" shop
-	(cd shop && python3 -m django startproject config .)
+	(cd shop && /usr/bin/python3 -m django startproject config .)
 	cat >>shop/config/settings.py <<-PYTHON
 		DEBUG = False
 		ALLOWED_HOSTS = ["localhost", "127.0.0.1"]

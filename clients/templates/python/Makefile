@@ -3,6 +3,7 @@ LANGUAGE := python
 include cell.mk
 
 # The sandbox shows /usr but no home folder, so the interpreter must be the system's.
+# `man cell-python` says how to use Python 3.15 from another folder.
 PYTHON := /usr/bin/python3
 
 .PHONY: all test clean

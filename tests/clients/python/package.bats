@@ -26,10 +26,10 @@ examples_work() {
 	END
 }
 
-@test "pip installs the runtime from its folder, and the examples work" {
+@test "pip installs the runtime from its folder, and the examples work on Python 3.15" {
 	before=$(find "$runtimes/python")
-	/usr/bin/python3 -m venv --without-pip venv
-	pip_install -c "$BATS_TEST_DIRNAME/requirements-newest.txt" "$runtimes/python"
+	python3.15 -m venv venv
+	venv/bin/pip install -q --no-compile -c "$BATS_TEST_DIRNAME/requirements-newest.txt" "$runtimes/python"
 	[ "$(find "$runtimes/python")" = "$before" ]
 	examples_work
 
@@ -82,6 +82,17 @@ examples_work() {
 	run .venv/bin/mypy --strict -c "${call/text=/count=}; MyServiceClient().echo().txet"
 	[[ $output == *'[arg-type]'*'[attr-defined]'* ]]
 	package_bundled my-service .
+}
+
+@test "the manual's commands move a new project to Python 3.15" {
+	cell new --language python parrot
+	cd parrot
+	package_example cell-python.7 4 >../steps.sh
+	sh -e ../steps.sh
+	make test
+	sed -i 's/^import threading$/import sys\n&/; s/text=text,/text=sys.version,/' main.py
+	make run
+	cell call parrot echo '{"text": "a"}' | grep -F '"3.15.'
 }
 
 @test "cell new writes a typed provider, and cellc follows a change of its code" {

@@ -1,8 +1,9 @@
-# Python's test programs. The blocking ones run with Debian's protobuf, and those for asyncio
-# with the newest from PyPI.
+# Python's test programs. The blocking ones run with Debian's Python and protobuf, as servers
+# have them. Those for asyncio run with Python 3.15 and the newest protobuf.
 
 PY_DIR := tests/clients/python
 PY_OUT := $(CLIENTS_OUT)/python
+PY_NEWEST := $(PY_OUT)/python3.15
 PY_RUNTIME := $(wildcard clients/python/src/cell/*.py)
 PY_PROGRAMS := $(wildcard $(PY_DIR)/*.py)
 PY_COPIES := $(patsubst $(PY_DIR)/%,$(PY_OUT)/%,$(wildcard $(PY_DIR)/*.cell) $(PY_DIR)/client $(PY_DIR)/client-async)
@@ -13,23 +14,33 @@ py_generate = for proto in $(1); do \
 	$(GENERATE) -q $$proto -l python -o $(2)/$$(basename $$proto .proto).py || exit; done
 
 # py_install,REQUIREMENTS,FOLDER
-py_install = rm -rf $(2) && /usr/bin/python3 -m pip install -q --disable-pip-version-check \
+py_install = rm -rf $(2) && $(PY_NEWEST) -m pip install -q --disable-pip-version-check \
 	--root-user-action=ignore --no-warn-conflicts --target $(2) -r $(1)
+
+# py_fill_in,FILES: write the paths of Python 3.15 and of its installation into them
+py_fill_in = sed -i "s|@PYTHON@|$$(readlink $(PY_NEWEST))|; \
+	s|@PREFIX@|$$($(PY_NEWEST) -c 'import sys; print(sys.base_prefix)')|" $(1)
 
 clients-python: $(PY_OUT)/app.stamp $(PY_OUT)/newest.stamp $(PY_COPIES)
 
-$(PY_COPIES): $(PY_OUT)/%: $(PY_DIR)/%
+# A link to the interpreter itself. Outside the tree, pyenv does not read .python-version.
+$(PY_NEWEST):
 	@mkdir -p $(@D)
-	@cp $< $@
+	@path=$$(cd / && $(@F) -c 'import os, sys; print(os.path.realpath(sys.executable))') || \
+		{ echo 'the tests of Python need $(@F) in PATH' >&2; exit 1; }; ln -sf "$$path" $@
 
-$(PY_OUT)/app.stamp: $(PY_RUNTIME) $(PY_PROGRAMS) $(PY_PROTOS) $(GENERATOR)
+$(PY_COPIES): $(PY_OUT)/%: $(PY_DIR)/% | $(PY_NEWEST)
+	@cp $< $@
+	@$(call py_fill_in,$@)
+
+$(PY_OUT)/app.stamp: $(PY_RUNTIME) $(PY_PROGRAMS) $(PY_PROTOS) $(GENERATOR) | $(PY_NEWEST)
 	$(call say,GEN,$(@D)/app)rm -rf $(@D)/app && mkdir -p $(@D)/app/cell
 	@cp $(PY_RUNTIME) $(@D)/app/cell && cp $(PY_PROGRAMS) $(@D)/app
 	@$(call py_generate,$(PY_PROTOS),$(@D)/app)
-	@/usr/bin/python3 -m compileall -q $(@D)/app
+	@/usr/bin/python3 -m compileall -q $(@D)/app && $(PY_NEWEST) -m compileall -q $(@D)/app
 	@touch $@
 
-$(PY_OUT)/newest.stamp $(PY_OUT)/linters.stamp: $(PY_OUT)/%.stamp: $(PY_DIR)/requirements-%.txt
+$(PY_OUT)/newest.stamp $(PY_OUT)/linters.stamp: $(PY_OUT)/%.stamp: $(PY_DIR)/requirements-%.txt | $(PY_NEWEST)
 	$(call say,PIP,$(@D)/$*)$(call py_install,$<,$(@D)/$*)
 	@touch $@
 
@@ -45,6 +56,11 @@ PY_STORIES += $(wildcard tests/integration/mail/*.py tests/integration/mail/club
 PY_STORIES += tests/integration/blob/pages.py
 PY_LINT_PROTOS := $(sort $(LINT_PROTOS) $(PY_PROTOS) $(wildcard tests/unit/proto/*.proto cells/examples/bank-hosted/*.proto))
 
+# py_check_types,VERSION
+py_check_types = PYTHONPATH=$(PY_OUT)/linters $(PY_NEWEST) -m mypy --strict --no-error-summary \
+	--python-version $(1) --cache-dir $(PY_OUT)/mypy-cache $(PY_TYPED) $(PY_OUT)/generated
+
+# 3.10 is the oldest Python that the runtime accepts.
 lint-python: $(PY_OUT)/linters.stamp $(GENERATOR)
 	@rm -rf $(PY_OUT)/generated && mkdir $(PY_OUT)/generated
 	@$(call py_generate,$(PY_LINT_PROTOS),$(PY_OUT)/generated)
@@ -53,5 +69,5 @@ lint-python: $(PY_OUT)/linters.stamp $(GENERATOR)
 	@$(PY_RUFF) check --config clients/python/pyproject.toml $(PY_WRITTEN)
 	@$(PY_RUFF) format --isolated --diff $(PY_OUT)/generated/*.py
 	@$(PY_RUFF) check --isolated $(PY_OUT)/generated/*.py
-	@PYTHONPATH=$(PY_OUT)/linters /usr/bin/python3 -m mypy --strict --no-error-summary \
-		--python-version 3.10 --cache-dir $(PY_OUT)/mypy-cache $(PY_TYPED) $(PY_OUT)/generated
+	@$(call py_check_types,3.15)
+	@$(call py_check_types,3.10)

@@ -1,4 +1,4 @@
-# MLServer on loopback. $ML_PYTHON has it; see ml-tools in ../rules.mk.
+# MLServer on loopback. The target ml-tools of ../rules.mk installs it.
 # shellcheck disable=SC2154 # the node sets $dir
 
 load "$CELL_TOP/tests/integration/ml/model/story"
@@ -19,7 +19,7 @@ mlserver_start() {
 	mlserver=${mlserver:-http://127.0.0.1:$(free_port)}
 	jq -n "{host: \"127.0.0.1\", http_port: ${mlserver##*:}, grpc_port: $(free_port),
 		metrics_endpoint: null, parallel_workers: 0, debug: false}" >"$dir/mlserver/settings.json"
-	PYTHONPATH=$CELL_TOP/tests/real/ml_model "${ML_PYTHON%/*}/mlserver" start "$dir/mlserver" \
+	PYTHONPATH=$CELL_TOP/tests/real/ml_model "$CELL_BUILD/ml-server/bin/mlserver" start "$dir/mlserver" \
 		>"$dir/mlserver.log" 2>&1 3>&- &
 	mlserver_pid=$!
 	for folder in "$dir"/mlserver/*/; do
