@@ -373,7 +373,7 @@ $(BENCH_GRAPHQL)/mercurius/package.json: tests/bench/graphql/mercurius/package.j
 $(BENCH_GRAPHQL)/mercurius/server.js: tests/bench/graphql/mercurius/server.ts $(BENCH_GRAPHQL)/mercurius/package.json
 	@cp $< $(@D)
 	$(call say,TSC,$@) cd $(@D) && \
-		node_modules/.bin/tsc --strict --skipLibCheck --noEmitOnError --module nodenext server.ts
+		node_modules/.bin/tsc --strict --skipLibCheck --noEmitOnError --types node --module nodenext server.ts
 
 .PHONY: bench-graphql
 bench bench-check bench-graphql: $(BENCH_GRAPHQL)/gqlgen/server $(BENCH_GRAPHQL)/mercurius/server.js

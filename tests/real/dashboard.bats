@@ -8,7 +8,7 @@ judges=$CELL_BUILD/real/dashboard
 
 setup_file() {
 	mkdir -p "$judges"
-	npm install --silent --ignore-scripts --prefix "$judges" axe-core@4.14.1 playwright-core@1.66.1
+	npm install --silent --ignore-scripts --prefix "$judges" axe-core@4.14.2 playwright-core@1.66.1
 	cp "$BATS_TEST_DIRNAME"/dashboard/*.mjs "$judges"
 }
 teardown() {

@@ -12,9 +12,9 @@ teardown() { node_stop; }
 	[ -e "$judges/python/bin/pip" ] || python3 -m venv "$judges/python"
 	PATH=$judges/python/bin:$judges/node_modules/.bin:$PATH
 	pip -q install -r "$CELL_TOP/tests/clients/python/requirements-linters.txt" \
-		pydantic==2.14.4 fastavro==1.14.0
+		pydantic==2.14.4 fastavro==1.16.0
 	cp "$lint/package.json" "$judges"
-	npm install --silent --ignore-scripts --prefix "$judges" zod@4.6.7 ajv@8.21.0
+	npm install --silent --ignore-scripts --prefix "$judges" zod@4.7.4 ajv@8.21.0
 
 	node_start
 	project_enter "$dir/app"

@@ -8,7 +8,7 @@ KEYCLOAK=26.0.7
 setup_file() {
 	export judges=$CELL_BUILD/real/oidc no_proxy=127.0.0.1,localhost
 	mkdir -p "$judges"
-	npm install --silent --ignore-scripts --prefix "$judges" jose@6.3.1 playwright-core@1.66.1
+	npm install --silent --ignore-scripts --prefix "$judges" jose@6.3.3 playwright-core@1.66.1
 	cp "$BATS_TEST_DIRNAME"/oidc/*.mjs "$judges"
 	cd "$BATS_FILE_TMPDIR" || return
 	mvn -q dependency:copy -DoutputDirectory=. -Dartifact=org.keycloak:keycloak-quarkus-dist:$KEYCLOAK:tar.gz

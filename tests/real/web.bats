@@ -9,9 +9,11 @@ setup_file() {
 	mkdir -p "$judges"
 	python3 -m venv "$judges/python"
 	"$judges/python/bin/pip" -q install schemathesis==4.32.5 openapi-spec-validator==0.9.0
+	# openapi-typescript needs TypeScript 5 as a library.
 	npm install --silent --ignore-scripts --prefix "$judges" \
 		typescript@5.9.3 openapi-typescript@7.13.0 openapi-fetch@0.17.0
-	PATH=$PATH:$judges/python/bin:$judges/node_modules/.bin
+	npm install --silent --ignore-scripts --prefix "$judges/compiler" typescript@7.1.2
+	PATH=$PATH:$judges/python/bin:$judges/compiler/node_modules/.bin:$judges/node_modules/.bin
 
 	node_start
 	export dir core

@@ -4,10 +4,10 @@ LANGUAGE := typescript
 include cell.mk
 
 .PHONY: all test clean
-all: dist/main.js
+all: build/checked
 
 node_modules/.installed: package.json build/runtime
-	npm install --include=dev --no-audit --no-fund
+	npm install --engine-strict --include=dev --no-audit --no-fund
 	@touch $@
 
 src/gen/@ID@.ts: $(wildcard *.proto) build/runtime
@@ -15,15 +15,15 @@ src/gen/@ID@.ts: $(wildcard *.proto) build/runtime
 	cell generate @ID@.proto --cell @NAME@ --language typescript --output $@
 	@touch $@
 
-dist/main.js: $(shell find src -name '*.ts') src/gen/@ID@.ts tsconfig.json node_modules/.installed
-	@rm -rf dist
+build/checked: $(shell find src -name '*.ts') src/gen/@ID@.ts tsconfig.json node_modules/.installed
 	node_modules/.bin/tsc
+	@touch $@
 
 test: all
-	$(WITH_NODE) node --test dist/*.test.js
+	$(WITH_NODE) node --test 'src/**/*.test.ts'
 
 clean:
-	rm -rf build dist node_modules src/gen
+	rm -rf build node_modules src/gen
 
 # For `cell registry publish`; see cell.mk.
 PACKAGE_LISTS := package.json package-lock.json
@@ -33,6 +33,4 @@ download: node_modules/.installed
 
 package: src/gen/@ID@.ts
 	node third-party.mjs use
-	npm install --offline --include=dev --no-audit --no-fund --no-update-notifier
-	node_modules/.bin/tsc
-	npm prune --offline --omit=dev --no-audit --no-fund --no-update-notifier
+	npm install --engine-strict --offline --omit=dev --no-audit --no-fund --no-update-notifier

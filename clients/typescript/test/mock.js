@@ -81,7 +81,7 @@ export class Peer {
     this.socket = socket;
     this.closed = new Promise((resolve) => socket.on("close", resolve));
     socket.on("error", () => socket.destroy());
-    socket.on("data", (bytes) => {
+    socket.on("data", (/** @type {Buffer} */ bytes) => {
       this.#unread = Buffer.concat([this.#unread, bytes]);
       this.#changed.notify();
     });
@@ -129,7 +129,9 @@ export async function listen(t, name = "cells/mock.sock") {
   /** @type {Socket[]} */
   const sockets = [];
   const server = createServer((socket) => sockets.push(socket)).listen(path);
-  const connections = /** @type {AsyncIterator<[Socket], never>} */ (on(server, "connection"));
+  /** @type {AsyncIterator<unknown>} */
+  const events = on(server, "connection");
+  const connections = /** @type {AsyncIterator<[Socket], never>} */ (events);
   t.after(() => {
     for (const socket of sockets) socket.destroy();
     server.close();

@@ -29,12 +29,6 @@ async function outcome(promise: Promise<unknown>): Promise<string> {
   }
 }
 
-async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const list = [];
-  for await (const item of items) list.push(item);
-  return list;
-}
-
 const names = (rows: { name: string }[]) => rows.map((row) => row.name).join(" ");
 const loadOf = async (name: string) => (await shelves.get(name)).load;
 
@@ -48,8 +42,10 @@ const scenes: Record<string, () => AsyncIterable<string | number | bigint>> = {
     await shelves.increment("load", -2, "b");
     await shelves.delete("c");
     yield loadOf("b");
-    yield names(await all(shelves.scan({ backwards: true })));
-    yield names(await all(shelves.scan({ index: "hall_load", start: [-1], end: [-1] })));
+    yield names(await Array.fromAsync(shelves.scan({ backwards: true })));
+    yield names(
+      await Array.fromAsync(shelves.scan({ index: "hall_load", start: [-1], end: [-1] })),
+    );
     yield shelves.count({ start: ["a"], prefix: true });
     const { rows, token } = await shelves.page({ limit: 2 });
     yield `${names(rows)}|${names((await shelves.page({ token })).rows)}`;
@@ -110,8 +106,8 @@ const scenes: Record<string, () => AsyncIterable<string | number | bigint>> = {
       );
       return (await host.query(TextSchema, "SELECT label AS text FROM crate")).length;
     });
-    const { length } = await all(crates.scan());
-    yield [names(await all(shelves.scan())), await loadOf("t"), length].join(" ");
+    const { length } = await Array.fromAsync(crates.scan());
+    yield [names(await Array.fromAsync(shelves.scan())), await loadOf("t"), length].join(" ");
     yield outcome(late());
     yield outcome(host.atomic(() => shelves.put({ name: "t", load: -1n })));
   },
@@ -211,7 +207,9 @@ const scenes: Record<string, () => AsyncIterable<string | number | bigint>> = {
 const put = (shelf: Shelf) => shelves.put(shelf).then(() => ({}));
 
 const handlers: DepotHandlers = {
-  play: async ({ text }) => ({ text: scenes[text] ? (await all(scenes[text]())).join("\n") : "" }),
+  play: async ({ text }) => ({
+    text: scenes[text] ? (await Array.fromAsync(scenes[text]())).join("\n") : "",
+  }),
   async store(crate) {
     if (crate.label === "refuse") throw new CellError(Status.RESOURCE_EXHAUSTED, "slow down");
     if (crate.label === "huge") return { label: "x".repeat(17 << 20) };

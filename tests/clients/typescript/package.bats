@@ -28,7 +28,7 @@ example() { package_example cell-typescript.7 "$1"; }
 @test "the other examples run with a runtime from git" {
 	url=$(package_repository "$CELL_PREFIX/share/cell")
 	echo '{ "type": "module" }' >package.json
-	npm install @bufbuild/protobuf@2.17.0 typescript@5.9.3
+	npm install @bufbuild/protobuf@2.17.0 typescript@7.1.2
 	example 3 | sed "s|/src/cell|${url#file://}|" >steps.sh
 	sh -e steps.sh
 	example 4 >calls.ts
@@ -47,8 +47,8 @@ example() { package_example cell-typescript.7 "$1"; }
 
 @test "CommonJS, Jest and a bundle that is an ES module can call a cell" {
 	echo '{}' >package.json
-	npm install --install-links "$runtimes/typescript" @bufbuild/protobuf@2.17.0 typescript@5.9.3 \
-		jest@29.7.0 esbuild@0.25.10
+	npm install --install-links "$runtimes/typescript" @bufbuild/protobuf@2.17.0 typescript@7.1.2 \
+		jest@30.5.2 esbuild@0.28.2
 	cell generate greeter --language typescript --output greeter.ts
 	example 1 >main.mts
 	npx tsc --strict --skipLibCheck --module node16 greeter.ts

@@ -3,13 +3,14 @@
 TS_DIR := tests/clients/typescript
 TS_OUT := $(CLIENTS_OUT)/typescript
 TS_LINT := $(CLIENTS_OUT)/typescript-lint
+TS_OLDEST := $(CLIENTS_OUT)/typescript-oldest
 TS_RUNTIME := $(wildcard $(addprefix clients/typescript/,package.json src/* test/*))
 TS_PROTOS := proto/greeter.proto proto/mail.proto $(CONFORMANCE_PROTO) $(DEPOT_PROTO) $(AWKWARD_PROTO) $(TS_DIR)/legacy.proto
 
 # The recipe of FOLDER/package.json, which is only there once its packages are installed.
 define ts_install
 	@rm -rf $(@D)/node_modules && mkdir -p $(@D) && cp $< $@
-	$(call say,NPM,$(@D)) npm install --prefix $(@D) --ignore-scripts \
+	$(call say,NPM,$(@D)) npm install --prefix $(@D) --ignore-scripts --engine-strict \
 		--no-package-lock --no-audit --no-fund --loglevel=error >/dev/null || { rm $@; exit 1; }
 endef
 
@@ -47,6 +48,8 @@ $(TS_OUT)/%.cell: $(TS_DIR)/%.cell
 
 clients-typescript: $(addprefix $(TS_OUT)/,compiled client greeter.cell conformance-typescript.cell)
 
+# tsc is TypeScript 7. typescript-eslint needs 6, and so does the runtime's source, since 7 finds
+# no types in `module.exports`.
 $(TS_LINT)/package.json: $(TS_DIR)/lint/package.json
 	$(ts_install)
 
@@ -55,11 +58,26 @@ lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lin
 	$(call ts_stage,$(TS_LINT))
 	$(call say,LINT,TypeScript) $(TS_LINT)/node_modules/.bin/prettier --check --log-level warn \
 		--print-width 100 '{clients,tests/clients,tests/bench/clients}/typescript/**/*.{js,ts,json}' tests/real/models/*.ts tests/bench/graphql/mercurius man/html/search.js cells/dashboard/web/*.js
-	@cd $(TS_LINT) && node_modules/.bin/tsc && node_modules/.bin/eslint --max-warnings 0 runtime src
+	@cp $(TS_DIR)/generated-lint/tsconfig.json $(TS_LINT)/src/gen
+	@cd $(TS_LINT) && node_modules/.bin/tsc -p src/gen
+	@cd $(TS_LINT) && node_modules/.bin/tsc6 && node_modules/.bin/eslint --max-warnings 0 runtime src
 	@install -D -m 644 -t $(TS_LINT)/manual man/html/search.js cells/dashboard/web/*.js
-	@echo '{"extends": "../tsconfig.json", "include": ["."], "compilerOptions": {"lib": ["es2023", "dom"], "types": []}}' \
+	@echo '{"extends": "../tsconfig.json", "include": ["."], "compilerOptions": {"lib": ["esnext", "dom"], "types": []}}' \
 		>$(TS_LINT)/manual/tsconfig.json
 	@cd $(TS_LINT) && node_modules/.bin/tsc -p manual && node_modules/.bin/eslint --max-warnings 0 manual
+
+# The runtime, generated code and the build step of pages also run on Debian 12's Node 18.
+# This checks them with the compiler and the types that projects of released Cells name.
+$(TS_OLDEST)/package.json: $(TS_DIR)/oldest/package.json
+	$(ts_install)
+
+.PHONY: lint-oldest-node
+lint-typescript: lint-oldest-node
+lint-oldest-node: $(TS_OLDEST)/package.json $(TS_DIR)/lint/api.ts $(TS_DIR)/oldest/tsconfig.json \
+		$(TS_PROTOS) $(GENERATOR)
+	$(call ts_stage,$(TS_OLDEST))
+	@cp -R cells/web/share $(TS_OLDEST)/src
+	$(call say,LINT,oldest-node) $(TS_OLDEST)/node_modules/.bin/tsc -p $(TS_OLDEST)
 
 # The build step of the cell web, and its pages. The pages import generated modules, so the
 # stories of tests/integration/web check their types.

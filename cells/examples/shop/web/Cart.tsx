@@ -21,7 +21,9 @@ function Checkout({ cart, user, cents }: { cart: CartState; user: User; cents: n
       if (hasStatus(error, 400)) cart.replace(cart.items);
       if (hasCode(error, "ALREADY_EXISTS")) {
         cart.replace(cart.items);
-        throw new Error("You have sent this cart with other details. Check your purchases first.");
+        throw new Error("You have sent this cart with other details. Check your purchases first.", {
+          cause: error,
+        });
       }
       throw error;
     }

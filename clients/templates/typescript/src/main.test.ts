@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Status } from "cell-runtime";
-import { @SERVICE@Client } from "./gen/@ID@.js";
+import { @SERVICE@Client } from "./gen/@ID@.ts";
 
 const client = new @SERVICE@Client();
 
@@ -12,8 +12,8 @@ test("repeats the text", async () => {
 });
 
 test("streams the text", async () => {
-  const texts = [];
-  for await (const reply of client.echoMany({ text: "hi", count: 2 })) texts.push(reply.text);
+  const replies = client.echoMany({ text: "hi", count: 2 });
+  const texts = await Array.fromAsync(replies, (reply) => reply.text);
   assert.deepEqual(texts, ["hi", "hi"]);
 });
 

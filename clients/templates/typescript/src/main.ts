@@ -1,6 +1,6 @@
 // The methods of @ID@.proto.
 import { CellError, serve, Status } from "cell-runtime";
-import { create@SERVICE@Service, type EchoRequest, type @SERVICE@Handlers } from "./gen/@ID@.js";
+import { create@SERVICE@Service, type EchoRequest, type @SERVICE@Handlers } from "./gen/@ID@.ts";
 
 const COUNT_MAX = 1000;
 
