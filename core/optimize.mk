@@ -3,7 +3,7 @@
 
 # ---- -Oz, the smallest, for declarations and their checks. It wins over -Os. ----
 
-TINY_SOURCES := $(wildcard cells/postgres/macros/*.c cells/postgres/sql/ddl*.c \
+TINY_SOURCES := $(wildcard cells/cache/macro*.c cells/cache/cmd*.c cells/postgres/macros/*.c cells/postgres/sql/ddl*.c \
 	$(patsubst %,core/tables/table-server/%.c,crud* emit* external/* migrate_judge read read_* driver/provi*))
 TINY_OBJECTS := $(call objects,$(TINY_SOURCES))
 # gcc has that level from version 12 on.
@@ -53,7 +53,7 @@ SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template 
 SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
 # These expand the macros of the cache, or serve a miss, a change or a purge.
 SMALL_SOURCES += $(wildcard $(patsubst %,cells/cache/%.c,macro* until main metrics cdn redis relay rpc scope sessions tunnel)) \
-	$(patsubst %,cells/cache/client/%.c,cdn expiry invalidate memoize name preload purger session watch)
+	$(patsubst %,cells/cache/client/%.c,cdn expiry flight image invalidate memoize name needs preload purger session watch)
 # These run once in a round of alerts.
 SMALL_SOURCES += $(filter-out cells/alert/cmd%,$(wildcard cells/alert/*.c))
 # It waits for the network, and libraries do its hashing and parsing.

@@ -52,7 +52,7 @@ link() {
 # binary MODE SOURCE PATH: a running node must never start half a file
 binary() {
 	install -m "$1" "$2" "$3.new"
-	$STRIP --strip-debug "$3.new"
+	$STRIP --strip-debug --remove-section=.comment "$3.new"
 	# No backtrace needs these names: aliases, tables of protobuf-c, __func__, and the
 	# imports, which the dynamic symbols repeat.
 	[ "$1" != 755 ] || $STRIP --strip-debug --wildcard --strip-symbol='*.localalias' \

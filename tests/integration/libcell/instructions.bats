@@ -25,7 +25,6 @@ load "$CELL_TOP/tests/lib/counted"
 
 setup() {
 	skip_unless_countable
-	[ "$(gcc -dumpversion)" = 12 ] || skip "NOTHING IS COUNTED: the bounds are those of gcc 12"
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-instructions.XXXXXX")
 	export CELL_WAKE=sleep
 }

@@ -85,7 +85,6 @@ adds() {
 
 @test "attributes add no more instructions than they did" {
 	skip_unless_countable
-	[ "$(gcc -dumpversion)" = 12 ] || skip "NOTHING IS COUNTED: the bounds are those of gcc 12"
 	cells_start "valgrind -q --tool=callgrind --vgdb=no --dump-before=cell_run_cost_list \
 		--callgrind-out-file=../out/cost"
 	count 'no attribute'
