@@ -131,5 +131,6 @@ wins_against_a_busy_writer() {
 	END
 	cellc $flags -o shelves shelves.c $libs
 	./shelves
-	python3 "$BATS_TEST_DIRNAME/exec/as_sqlite.py" "${EXEC_SEED:-1}" "${EXEC_STATEMENTS:-200}"
+	# Debian's SQLite has UPDATE with ORDER BY and LIMIT. That of another Python may lack it.
+	/usr/bin/python3 "$BATS_TEST_DIRNAME/exec/as_sqlite.py" "${EXEC_SEED:-1}" "${EXEC_STATEMENTS:-200}"
 }
