@@ -307,8 +307,8 @@ static inline bool kernel_request_crosses(const struct kernel_request *request)
 
 /* Bring the manifest, path and marks of the cell NAME up to date. May change any cell. */
 typedef void kernel_lookup_fn(void *userdata, const char *name);
-/* Whether the engine CELL has tables on this node. */
-typedef bool kernel_has_tables_fn(void *userdata, const struct kernel_cell *cell);
+/* Whether the shipped engine NAME has tables on this node. It need not be installed. */
+typedef bool kernel_has_tables_fn(void *userdata, const char *name);
 
 struct kernel {
 	const struct settings *conf;

@@ -147,7 +147,15 @@ static void connect_deployed(struct kernel *kernel, struct kernel_request *reque
 static bool has_tables_here(const struct kernel *kernel, const struct kernel_cell *cell)
 {
 	return !cell->origin.is_user && cell->origin.roles & ROLE_TABLE_KEEPER &&
-	       kernel->has_tables && kernel->has_tables(kernel->userdata, cell);
+	       kernel->has_tables && kernel->has_tables(kernel->userdata, cell->name);
+}
+
+/* The same holds if the engine's package is gone, and its state has stayed. */
+static bool has_left_tables(const struct kernel *kernel, const struct kernel_request *request)
+{
+	return request->wants_shipped && !request->node[0] &&
+	       facts_have_role(facts_shipped(request->cell_name), ROLE_TABLE_KEEPER) &&
+	       kernel->has_tables && kernel->has_tables(kernel->userdata, request->cell_name);
 }
 
 /* No instance can take the request now: wait for one, start one, or refuse. */
@@ -292,6 +300,11 @@ void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64
 			request_refuse(kernel, request, CELL_UNAVAILABLE,
 				       "no instance of %s on %s takes this connection",
 				       request->cell_name, kernel->conf->node);
+	} else if (!is_known && has_left_tables(kernel, request)) {
+		request_refuse(
+			kernel, request, CELL_UNAVAILABLE,
+			"%s has tables on %s, but is not installed there; install it again",
+			request->cell_name, kernel->conf->node);
 	} else if (remote_may_ask(kernel, request) &&
 		   (!is_known || resolver_chooses(kernel, request, cell))) {
 		remote_ask(kernel, request, now_ns);

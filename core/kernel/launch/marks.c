@@ -2,6 +2,7 @@
 
 #include "held.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state_data.h>
@@ -95,13 +96,20 @@ bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell
 	return !state_has_data(path_in_cell(launch, cell, "", path));
 }
 
-bool state_folder_has_tables(void *userdata, const struct kernel_cell *cell)
+static bool shipped_has_file(const struct launch *launch, const char *name, const char *file)
 {
-	const struct launch *launch = launch_of(userdata);
+	const char *state = launch->rundir.state;
 	char path[PATH_SIZE];
 
-	return path_exists(path_in_cell(launch, cell, CELL_PROVISIONED_FILE, path)) ||
-	       path_exists(path_in_cell(launch, cell, CELL_RUNNING_FILE, path));
+	(void)snprintf(path, sizeof path, "%s/%s%s/%s", state, name,
+		       facts_state_suffix(facts_shipped(name), state), file);
+	return path_exists(path);
+}
+
+bool state_folder_has_tables(void *userdata, const char *name)
+{
+	return shipped_has_file(launch_of(userdata), name, CELL_PROVISIONED_FILE) ||
+	       shipped_has_file(launch_of(userdata), name, CELL_RUNNING_FILE);
 }
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)

@@ -21,7 +21,7 @@ bool state_folder_exists(const struct launch *launch, const struct kernel_cell *
 /* Marks and caches do not count. A missing folder is empty, an unreadable one is not. */
 bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell *cell);
 /* A kernel_has_tables_fn. USERDATA is the daemon. */
-bool state_folder_has_tables(void *userdata, const struct kernel_cell *cell);
+bool state_folder_has_tables(void *userdata, const char *name);
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell);
 

@@ -125,6 +125,21 @@ earlier_check() {
 @test "tables that an earlier celldb has made count too" { earlier_check celldb db; }
 @test "tables that an earlier sqlite has made count too" { earlier_check sqlite sqlite; }
 
+@test "an earlier table of PostgreSQL counts once a program has used it" {
+	local state
+	servers_start 2
+	postgres_start
+	notes_build postgres
+	cell -q run .
+	cell call notes add '{"id": 1}'
+	state=$(echo "${home[1]}/state/postgres"*)
+	cell -q retire postgres
+	rm "$state/provisioned"
+	cell call notes get '{"id": 1}'
+	until_so 30 test -e "$state/provisioned"
+	[[ $(cell logs postgres) != *used_from_other_node* ]]
+}
+
 # borrowed_check ENGINE NAMESPACE
 borrowed_check() {
 	servers_start 2 "passive = $1"
@@ -140,6 +155,11 @@ borrowed_check() {
 	cell -q retire notes
 	cell call notes add '{"id": 2}'
 	[ "$(mesh_on 2 cell -q db count note)" = 2 ]
+	until_so 30 warns_of_first "$1"
+}
+
+warns_of_first() {
+	[[ $(mesh_on 2 cell logs "$1") == *used_from_other_node*"of=notes node=${name[1]} table=note"* ]]
 }
 
 @test "a node whose celldb has no tables uses that of another node" { borrowed_check celldb db; }

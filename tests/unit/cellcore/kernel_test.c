@@ -1408,6 +1408,32 @@ TEST(unknown_names_go_up_and_lead_to_the_gateway)
 	broker_resolved(&kernel, 42, &remote, NULL, now); /* late */
 }
 
+static bool has_postgres_tables(void *, const char *name)
+{
+	return strcmp(name, "postgres") == 0;
+}
+
+static struct kernel_request *connect_to_shipped(const char *name)
+{
+	struct kernel_request *request = order(&owner, KERNEL_CONNECT, name);
+
+	request->wants_shipped = true;
+	broker_submit(&kernel, request, now);
+	return request;
+}
+
+TEST(a_removed_engine_with_tables_is_not_sought_elsewhere)
+{
+	struct kernel_request *request;
+
+	resolver_node();
+	kernel.has_tables = has_postgres_tables;
+	expect_refused(connect_to_shipped("postgres"), CELL_UNAVAILABLE, "has tables on");
+	request = connect_to_shipped("mongo");
+	expect(request, KERNEL_ASK);
+	done(request);
+}
+
 static struct kernel_request *connect_at(const char *name, const char *place)
 {
 	struct kernel_request *request = order(&owner, KERNEL_CONNECT, name);
