@@ -47,7 +47,9 @@ Installs the missing Debian packages of a set, and says which:
   check-bft     test, and what `make check-bft` uses
   check-growth  test, and what `make check-growth` uses
   check-chain   test, and what `make check-chain` uses
-test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
+test-all and bench add Node where its command is missing.
+Debian's Go, Rust, JDK and Maven are too old, so those two sets only name the versions to get.
+A check that needs Go fails without it.
 Sets with the cell collab also run install-yffi.sh. Only "cells" fails without its Rust.
 Where releases have different packages, it asks apt which exist.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -155,13 +157,8 @@ toolchain() {
 # languages: the packages for clients/
 languages() {
 	printf 'python3-pip python3-venv python3-protobuf protoc-gen-go libprotobuf-java junit4'
-	toolchain go golang-go
 	toolchain node nodejs
 	toolchain npm npm
-	toolchain javac default-jdk-headless
-	toolchain mvn maven
-	# Debian 12's plain rustc is too old for prost and tokio.
-	toolchain cargo 'cargo-web,rustc-web,rustfmt-web,rust-web-clippy|cargo,rustc,rustfmt,rust-clippy'
 }
 
 yffi_options=-o
@@ -192,14 +189,14 @@ check-stream) wanted="$everything $test nats-server kcat$(toolchain java default
 check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-django) wanted="$everything $test python3-venv" ;;
-check-services) wanted="$everything $test python3-venv nginx memcached pebble chromium$(toolchain go golang-go)$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-services) wanted="$everything $test python3-venv nginx memcached pebble chromium$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-ml) wanted="$everything $test $onnx python3-venv wrk" ;;
-check-bft) wanted="$everything $test$(toolchain go golang-go)" ;;
-check-growth) wanted="$everything $test lmdb-utils$(toolchain go golang-go)" ;;
+check-bft) wanted="$everything $test" ;;
+check-growth) wanted="$everything $test lmdb-utils" ;;
 check-influx) wanted="$everything $test influxdb" ;;
 check-ai) wanted="$everything $test python3-venv" ;;
-check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;
+check-payment) wanted="$everything $test python3-venv" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
 check-aarch64) wanted="$everything $test gcc-aarch64-linux-gnu libc6-dev-arm64-cross cpio
 	qemu-user-static qemu-system-arm" ;;
@@ -218,6 +215,12 @@ if $lists; then
 	echo "$chosen"
 	exit 0
 fi
+
+case ${1:-run} in
+# The other languages work without these, so go on.
+test-all | bench) sh ../scripts/check-toolchain.sh go rust java maven || true ;;
+check-bft | check-growth | check-payment | check-services) sh ../scripts/check-toolchain.sh go ;;
+esac
 
 # Debian lacks the library of the cell collab. The sets with cbindgen build it, last.
 finish() {

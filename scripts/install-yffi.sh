@@ -7,7 +7,7 @@ usage() {
 usage: install-yffi.sh [-h] [-n] [-o] [PREFIX]
 
 Builds the crate yffi, unless pkg-config finds it. Installs it in PREFIX/lib/yffi-VERSION, with a
-file in PREFIX/lib/pkgconfig. PREFIX is /usr/local. Needs cbindgen, and Rust 1.95 or later.
+file in PREFIX/lib/pkgconfig. PREFIX is /usr/local. Needs cbindgen, and Rust 1.100 or later.
 Uses sudo if PREFIX is not writable.
 
   -n      only print its name if it is missing, and exit 1 then
@@ -39,8 +39,8 @@ prefix=$(realpath -m "${1:-/usr/local}")
 ! pkg-config --exists "$name" 2>/dev/null || exit 0
 
 minor=$(rustc --version 2>/dev/null | cut -d. -f2)
-if [ "${minor:-0}" -lt 95 ]; then
-	advice='it needs Rust 1.95 or later; get that from https://rustup.rs, and run: make collab'
+if [ "${minor:-0}" -lt 100 ]; then
+	advice='it needs Rust 1.100 or later; get that from https://rustup.rs, and run: make collab'
 	$optional || fail "cannot build yrs: $advice"
 	echo "collab is left out: $advice" >&2
 	exit 0

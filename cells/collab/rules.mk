@@ -2,7 +2,7 @@
 collab_PKGS := yffi-0.28.0
 collab_HEADERS := libyrs.h
 collab_DEBS := cbindgen ca-certificates
-collab_NEEDS := the crate yffi, and Rust 1.95 to build that
+collab_NEEDS := the crate yffi, and Rust 1.100 to build that
 collab_DRIVER := yes
 collab_ARCHIVES := $(COMMAND_LIB)
 collab_CMD_SOURCES := cells/collab/name.c

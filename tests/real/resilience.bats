@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # `make check-resilience`: gobreaker judges the breaker, and the clock judges a hedge and a
 # test's time.
-# N_HISTORIES and N_CALLS set the sizes. It needs Go 1.25, and fetches gobreaker.
+# N_HISTORIES and N_CALLS set the sizes. It needs Go 1.27, and fetches gobreaker.
 
 load ../integration/resilience/cells
 
@@ -12,7 +12,7 @@ teardown() { node_stop; }
 	export N_HISTORIES=${N_HISTORIES:-1000} HISTORIES=$BATS_TEST_TMPDIR/histories
 	cd "$BATS_TEST_TMPDIR"
 	cp "$BATS_TEST_DIRNAME/resilience/histories_test.go" .
-	printf 'module histories\n\ngo 1.25\n' >go.mod
+	printf 'module histories\n\ngo 1.27\n' >go.mod
 	go get github.com/sony/gobreaker/v2@v2.4.0
 	go test -count=1 .
 	cc $flags -I"$CELL_TOP/cells" -o judge "$BATS_TEST_DIRNAME/resilience/judge.c"

@@ -21,7 +21,7 @@ go: go/go.mod
 go/go.mod:
 	cd go && go mod init example.com/bank
 	cd go && go mod edit -require cell.internal/cell@v0.0.0 -replace cell.internal/cell=$(GO_RUNTIME)
-	cat $(GO_RUNTIME)/go.sum >go/go.sum
+	cd go && go mod edit -go 1.27 -require google.golang.org/protobuf@v1.36.12
 
 clean:
 	rm -rf fraud/build python/build go/build go/go.mod go/go.sum

@@ -14,10 +14,11 @@ build/api.stamp: $(wildcard *.proto) build/runtime
 	cell generate $(wildcard *.proto) --language go --package api --output api
 	@touch $@
 
-# The first make writes go.mod for your version of Go. Keep it with your sources.
+# The first make writes go.mod. Keep it with your sources.
 go.mod: | build/api.stamp
 	go mod init example.com/@NAME@
 	go mod edit -require cell.internal/cell@v0.0.0 -replace cell.internal/cell=./build/runtime
+	go mod edit -go 1.27 -require google.golang.org/protobuf@v1.36.12
 	go mod tidy
 
 test: all

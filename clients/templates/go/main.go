@@ -31,10 +31,15 @@ func (s *server) Echo(ctx context.Context, in *api.EchoRequest) (*api.EchoReply,
 // EchoMany does the same, with one reply each time.
 func (s *server) EchoMany(ctx context.Context, in *api.EchoRequest, out cell.Sender[*api.EchoReply]) error {
 	count, err := checkedCount(in)
-	for i := 0; err == nil && i < count; i++ {
-		err = out.Send(s.reply(in.Text))
+	if err != nil {
+		return err
 	}
-	return err
+	for range count {
+		if err := out.Send(s.reply(in.Text)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *server) reply(text string) *api.EchoReply {

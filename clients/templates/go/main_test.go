@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"io"
 	"testing"
@@ -19,26 +18,26 @@ func newClient(t *testing.T) api.@SERVICE@Client {
 }
 
 func TestEchoRepeatsTheText(t *testing.T) {
-	reply, err := newClient(t).Echo(context.Background(), &api.EchoRequest{Text: "ab", Count: 2})
+	reply, err := newClient(t).Echo(t.Context(), &api.EchoRequest{Text: "ab", Count: 2})
 	if err != nil || reply.Text != "abab" {
 		t.Fatalf("got %v, %v; want abab", reply, err)
 	}
 }
 
 func TestEchoRefusesAnEmptyText(t *testing.T) {
-	_, err := newClient(t).Echo(context.Background(), &api.EchoRequest{})
+	_, err := newClient(t).Echo(t.Context(), &api.EchoRequest{})
 	if !errors.Is(err, cell.InvalidArgument) {
 		t.Fatalf("got %v, want %v", err, cell.InvalidArgument)
 	}
 }
 
 func TestEchoManyStreams(t *testing.T) {
-	stream, err := newClient(t).EchoMany(context.Background(), &api.EchoRequest{Text: "ab", Count: 2})
+	stream, err := newClient(t).EchoMany(t.Context(), &api.EchoRequest{Text: "ab", Count: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	for i := 0; i < 2; i++ {
+	for range 2 {
 		if reply, err := stream.Recv(); err != nil || reply.Text != "ab" {
 			t.Fatalf("got %v, %v; want ab", reply, err)
 		}

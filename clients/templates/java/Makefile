@@ -36,7 +36,7 @@ download:
 package: build/generated
 	mkdir -p target/classes target/lib
 	cp third_party/*.jar target/lib
-	javac --release 17 -d target/classes -cp 'target/lib/*' \
+	javac --release 25 -d target/classes -cp 'target/lib/*' \
 		$$(find src/main/java build/runtime/src/main/java build/generated -name '*.java' | sort)
 	[ ! -d src/main/resources ] || cp -R src/main/resources/. target/classes
 	cd target && { echo Class-Path:' '; printf '  %s\n' lib/*; } >manifest

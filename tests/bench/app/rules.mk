@@ -1,14 +1,14 @@
 # A store front as cells and in Go. app.sh builds the cells, since that needs a node.
 
 BENCH_APP_GO := $(BENCH_OUT)/app
-GO_GRPC_PLUGIN := google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.3.0
+GO_GRPC_PLUGIN := google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2
 
 $(BENCH_OUT)/app-go: $(wildcard tests/bench/app/go/*)
 	$(call say,GO,$@) rm -rf $(BENCH_APP_GO) && mkdir -p $(@D) && cp -R tests/bench/app/go $(BENCH_APP_GO)
 	@cd $(BENCH_APP_GO) && GOBIN=$$PWD $(GO) install $(GO_GRPC_PLUGIN) && \
 		protoc --plugin=./protoc-gen-go-grpc --go_out=module=store:. --go-grpc_out=module=store:. \
 		store.proto
-	@cd $(BENCH_APP_GO) && $(GO_GRPC_UPGRADE) $(GO) build -buildvcs=false -o $(abspath $@)
+	@cd $(BENCH_APP_GO) && $(GO) build -buildvcs=false -o $(abspath $@)
 
 # The same code with the tag cell, and with Cell's stubs in the package pb.
 $(BENCH_OUT)/app-go-cell: $(wildcard tests/bench/app/go/*) $(GO_RUNTIME) $(GENERATOR)
@@ -17,7 +17,7 @@ $(BENCH_OUT)/app-go-cell: $(wildcard tests/bench/app/go/*) $(GO_RUNTIME) $(GENER
 	@$(GENERATE) -q tests/bench/app/go/front.proto --language go --package web --output $(BENCH_APP_GO)-cell/web
 	@cd $(BENCH_APP_GO)-cell && \
 		$(GO) mod edit -require cell.internal/cell@v0.0.0 -replace cell.internal/cell=./runtime && \
-		$(GO_GRPC_UPGRADE) $(GO) build -buildvcs=false -tags cell -o $(abspath $@)
+		$(GO) build -buildvcs=false -tags cell -o $(abspath $@)
 
 $(BENCH_OUT)/app-floor: $(BENCH_OBJ)/app/floor.o
 	@mkdir -p $(@D)

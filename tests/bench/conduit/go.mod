@@ -1,9 +1,9 @@
 module conduit
 
-go 1.19
+go 1.27.0
 
 require (
-	github.com/go-chi/chi/v5 v5.0.12
-	github.com/golang-jwt/jwt/v5 v5.2.2
-	github.com/mattn/go-sqlite3 v1.14.22
+	github.com/go-chi/chi/v5 v5.5.0
+	github.com/golang-jwt/jwt/v5 v5.5.0
+	github.com/mattn/go-sqlite3 v1.14.58
 )

@@ -126,7 +126,7 @@ func timeTokens() {
 		Subject: "1", ExpiresAt: jwt.NewNumericDate(time.Now().Add(time.Hour))}).SignedString(key)
 	must(token, err)
 	began := time.Now()
-	for i := 0; i < checks; i++ {
+	for range checks {
 		must(parser.ParseWithClaims(token, &jwt.RegisteredClaims{},
 			func(*jwt.Token) (any, error) { return key, nil }))
 	}

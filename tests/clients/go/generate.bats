@@ -26,6 +26,17 @@ generate() {
 	[[ $output == *GreeterServer*GreetAll* ]]
 }
 
+@test "the go.mod and go.sum that earlier releases wrote still build the runtime and generated code" {
+	go mod edit -go 1.19 -require google.golang.org/protobuf@v1.34.1
+	cat >go.sum <<-'END'
+		google.golang.org/protobuf v1.34.1 h1:9ddQBjfCyZPOHPUiPxpYESBLc+T8P3E+Vo4IbKZgFWg=
+		google.golang.org/protobuf v1.34.1/go.mod h1:c6P6GXX6sHbq/GpV6MGZEdwhWPcYBgnhAHhKbcUYpos=
+	END
+	generate "$CELL_TOP/tests/clients/proto/conformance.proto" --output conformance
+	generate "$CELL_TOP/tests/clients/proto/depot.proto" --output depot
+	go build ./... cell.internal/cell/...
+}
+
 @test "the base server answers UNIMPLEMENTED" {
 	generate "$CELL_TOP/proto/greeter.proto" --output greeter
 	cat >main.go <<-'END'

@@ -11,11 +11,7 @@ export CGO_ENABLED=0 GOWORK=off GOFLAGS=-buildvcs=false
 export GOGC=400
 
 # Each release of staticcheck supports only a few releases of Go.
-case $(go env GOVERSION) in
-go1.19* | go1.2[0-2]*) version=v0.4.7 ;;
-go1.2[34]*) version=v0.6.1 ;;
-*) version=v0.7.0 ;;
-esac
+version=v0.8.2
 tools=$(dirname "$module")/staticcheck-$version
 [ -x "$tools/staticcheck" ] || GOBIN=$tools go install "honnef.co/go/tools/cmd/staticcheck@$version"
 

@@ -11,6 +11,7 @@ go_module = rm -rf $(2) && mkdir -p $(2) && cp -R $(1)/. $(2) && ln -s $(CURDIR)
 clients-go: $(GO_OUT)/built
 
 $(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PROTO) proto/greeter.proto proto/mail.proto tests/clients/proto/depot.proto
+	@sh scripts/check-toolchain.sh go
 	$(call say,GO,$(@D))$(call go_module,tests/clients/go,$(@D)/src)
 	@$(GENERATE) -q proto/greeter.proto --language go --output $(@D)/src/gen/greeter
 	@$(GENERATE) -q proto/mail.proto --language go --output $(@D)/src/gen/mail
@@ -30,6 +31,7 @@ check-go-race: all clients-c clients-go
 	@GORACE='halt_on_error=1 atexit_sleep_ms=0' O=$(O) sh tests/run.sh tests/clients/conformance@go-race
 
 lint-go: $(GENERATOR)
+	@sh scripts/check-toolchain.sh go
 	@$(call go_module,tests/clients/go,$(GO_OUT)/lint)
 	@GENERATE='$(GENERATE)' sh tests/clients/go/lint.sh $(GO_OUT)/lint $(LINT_PROTOS) \
 		$(wildcard tests/clients/go/*.proto)

@@ -100,7 +100,7 @@ final class ConformanceCaller {
       fail(e);
     } catch (CompletionException e) {
       fail((CellException) e.getCause());
-    } catch (CancellationException e) {
+    } catch (CancellationException _) {
       report.getStatusBuilder().setCode(Status.CANCELLED.code());
     }
     for (List<Entry> list : List.of(reply.headers(), reply.trailers())) {

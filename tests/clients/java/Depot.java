@@ -148,11 +148,10 @@ final class Depot implements DepotServer {
 
     @Override
     public void greetMany(HelloMany request, Sender<Greeting> replies, Call call) {
-      Host.atomic(
-          () -> {
-            replies.send(Greeting.getDefaultInstance());
-            lose(2);
-          });
+      Host.atomic(() -> {
+        replies.send(Greeting.getDefaultInstance());
+        lose(2);
+      });
     }
 
     @Override
@@ -208,25 +207,23 @@ final class Depot implements DepotServer {
   private static void transactions(List<Object> seen) {
     put("t", 0);
     Callable<Long> late =
-        Host.atomic(
-            () -> {
-              long load = load("t");
-              if (seen.isEmpty()) {
-                apart(() -> outcome(() -> put("t", 10))).join();
-              }
-              seen.add(load + " " + undone(() -> put("inner", 0)));
-              outcome(() -> SHELVES.get("\0"));
-              put("t", load + 1);
-              return Host.carry(() -> SHELVES.count(Range.ALL));
-            });
-    Host.atomic(
-        () -> {
-          var crate = Crate.newBuilder().setCode(ByteString.copyFrom(new byte[10000]));
-          for (int i = 0; i < 40; i++) {
-            CRATES.insert(crate.setLabel("" + i).build());
+        Host.atomic(() -> {
+          long load = load("t");
+          if (seen.isEmpty()) {
+            apart(() -> outcome(() -> put("t", 10))).join();
           }
-          seen.add(Host.query(TEXT, "SELECT label AS text FROM crate").size());
+          seen.add(load + " " + undone(() -> put("inner", 0)));
+          outcome(() -> SHELVES.get("\0"));
+          put("t", load + 1);
+          return Host.carry(() -> SHELVES.count(Range.ALL));
         });
+    Host.atomic(() -> {
+      var crate = Crate.newBuilder().setCode(ByteString.copyFrom(new byte[10000]));
+      for (int i = 0; i < 40; i++) {
+        CRATES.insert(crate.setLabel("" + i).build());
+      }
+      seen.add(Host.query(TEXT, "SELECT label AS text FROM crate").size());
+    });
     seen.add(
         names(SHELVES.scan(Range.ALL)) + " " + load("t") + " " + CRATES.scan(Range.ALL).count());
     seen.add(outcome(late::call));
@@ -246,15 +243,14 @@ final class Depot implements DepotServer {
 
   private static void locks(List<Object> seen) {
     Supplier<String> knock = () -> outcome(() -> DOOR.withoutWaiting().hold(() -> {}));
-    DOOR.hold(
-        () -> {
-          put("n", 0);
-          // An interrupt undoes the transaction, and the lock stays.
-          outcome(() -> Host.atomic(Depot::interrupt));
-          Thread.interrupted();
-          char other = apart(knock).join().charAt(0);
-          seen.add(knock.get() + " " + other + " " + outcome(Host::checkLocks));
-        });
+    DOOR.hold(() -> {
+      put("n", 0);
+      // An interrupt undoes the transaction, and the lock stays.
+      outcome(() -> Host.atomic(Depot::interrupt));
+      Thread.interrupted();
+      char other = apart(knock).join().charAt(0);
+      seen.add(knock.get() + " " + other + " " + outcome(Host::checkLocks));
+    });
     var tokens = Stream.generate(() -> apart(() -> DOOR.hold(Depot::add))).limit(8).toList();
     seen.add(tokens.stream().map(CompletableFuture::join).distinct().count());
     seen.add(load("n"));
@@ -289,22 +285,20 @@ final class Depot implements DepotServer {
     String add = "UPDATE shelf SET load = load + $1 WHERE hall = 1 RETURNING hall, load AS total";
     Host.execReturning(Sum.getDefaultInstance(), add, 1).forEach(sum -> seen.add(sum.getTotal()));
     seen.add(undone(() -> Host.exec("DELETE FROM shelf")));
-    Host.atomic(
-        () -> {
-          put("d", 0);
-          String move = "UPDATE shelf SET hall = 9 WHERE load = 0 RETURNING *";
-          seen.add(names(Host.execReturning(Shelf.getDefaultInstance(), move).stream()));
-        });
+    Host.atomic(() -> {
+      put("d", 0);
+      String move = "UPDATE shelf SET hall = 9 WHERE load = 0 RETURNING *";
+      seen.add(names(Host.execReturning(Shelf.getDefaultInstance(), move).stream()));
+    });
     seen.add(outcome(() -> Host.exec("UPDATE shelf SET load = load - 1")).charAt(0));
   }
 
   private static void files(List<Object> seen) {
     ByteString data = ByteString.copyFromUtf8("0123456".repeat(2_500_000));
-    Host.atomic(
-        () -> {
-          labels.put("big", data, "image/png");
-          put("big", 0);
-        });
+    Host.atomic(() -> {
+      labels.put("big", data, "image/png");
+      put("big", 0);
+    });
     seen.add(undone(Depot::replace));
     HostBucket.Blob big = labels.get("big");
     boolean isNew = Duration.between(big.stored(), Instant.now()).toHours() == 0;

@@ -29,13 +29,13 @@ greet() {
 @test "the runtime installs from its folder, and the manual's example runs" {
 	mvn -B -q -f "$runtimes/java" -Dtarget="$PWD/target" install
 	[ ! -e "$runtimes/java/target" ]
-	greet 3.25.8
+	greet 3.25.9
 }
 
 @test "the runtime installs from a git URL, and works with protobuf-java 4" {
 	git clone -q "$(package_repository "$CELL_PREFIX/share/cell")" cell
-	mvn -B -q -f cell/clients/java -Dprotobuf.version=4.36.2 install
-	greet 4.36.2
+	mvn -B -q -f cell/clients/java -Dprotobuf.version=4.37.1 install
+	greet 4.37.1
 }
 
 @test "a new project builds, passes its test and runs" {
@@ -47,8 +47,8 @@ greet() {
 	cell run .
 	[ "$(cell call my-shop echo '{"text": "hi", "count": 2}' | jq -r .text)" = hihi ]
 
-	# protoc 25 and later write such a line. The project's library serves those up to 36.
-	echo '// Protobuf Java Version: 4.36.0' >build/generated/Version.java
+	# protoc 25 and later write such a line. The project's library serves those up to 37.
+	echo '// Protobuf Java Version: 4.37.0' >build/generated/Version.java
 	make
 	echo '// Protobuf Java Version: 4.100.1' >build/generated/Version.java
 	rm target/my-shop.jar

@@ -4,7 +4,8 @@
 setup() {
 	unset MAKEFLAGS MFLAGS
 	built=$CELL_BUILD/tests/clients/rust/target/debug
-	flags=(--edition 2021 -D warnings -L "$built/deps" --extern "cell_runtime=$built/libcell_runtime.rlib")
+	mapfile -t flags < <(sh "$BATS_TEST_DIRNAME/libraries.sh" cell_runtime)
+	flags+=(--edition 2021 -D warnings)
 	awkward=$CELL_TOP/tests/clients/proto/awkward/awkward.proto
 	cd "$BATS_TEST_TMPDIR"
 }

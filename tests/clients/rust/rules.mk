@@ -20,6 +20,7 @@ $(RUST_OUT)/gen/modules.rs: $(RUST_MODULES)
 
 # The runtime needs no generator, so it can be built beside the C code.
 $(RUST_OUT)/runtime.stamp: $(RUST_RUNTIME) $(wildcard tests/clients/rust/Cargo.*)
+	@sh scripts/check-toolchain.sh rust
 	$(call say,CARGO,clients/rust) $(RUST_CARGO) build -q -p cell-runtime --lib --test protocol
 	@touch $@
 

@@ -67,12 +67,12 @@ advises() {
 
 @test "without a recent Rust, the tests and the packages leave collab out" {
 	mkdir old
-	printf '#!/bin/sh\necho rustc 1.85.0\n' >old/rustc
+	printf '#!/bin/sh\necho rustc 1.99.0\n' >old/rustc
 	chmod +x old/rustc
 	export PATH=$PWD/old:$PATH PKG_CONFIG_LIBDIR
 	PKG_CONFIG_LIBDIR=$(pkg-config --variable pc_path pkg-config | tr : '\n' | grep -v /local/ | paste -sd:)
 	run -0 sh scripts/install-deps.sh -n everything
-	[[ $output == 'collab is left out: it needs Rust 1.95'* ]]
+	[[ $output == 'collab is left out: it needs Rust 1.100'* ]]
 	run -1 sh scripts/install-deps.sh -n cells collab
 	run -0 "${make[@]}" -n left-out
 	[[ $output == *'collab is left out'* ]]

@@ -35,6 +35,20 @@ installed_without() {
 	[ "$(installed_without libllhttp-dev libcurl3t64-gnutls)" = 'libcurl4-gnutls-dev node-llhttp' ]
 }
 
+@test "a missing or old toolchain is named with the version to get, and apt is not asked for it" {
+	printf '#!/bin/sh\necho go1.24.4\n' >bin/go
+	printf '#!/bin/sh\necho rustc 1.99.0\n' >bin/rustc
+	printf '#!/bin/sh\nexit 127\n' >bin/javac
+	printf '#!/bin/sh\nprintf "\\033[0m3.8.7"\n' >bin/mvn
+	chmod +x bin/*
+	touch lacking
+	run -1 sh "$CELL_TOP/scripts/install-deps.sh" check-bft
+	[[ $output == *'needs Go 1.27 or later, and PATH has 1.24.4;'* && ! -e install ]]
+	run -1 sh "$CELL_TOP/scripts/install-deps.sh" -n bench
+	[[ $output == *'Rust 1.100 '*1.99.0*'JDK 25 '*none*'Maven 3.10 '*3.8.7* ]]
+	run -1 grep -E '^(golang|rustc|default-jdk|maven)' <<<"$output"
+}
+
 @test "a set has an optional package only where it exists" {
 	touch update lacking
 	sh "$CELL_TOP/scripts/install-deps.sh" -l bench | grep -x h2o

@@ -4,7 +4,7 @@ setup_file() {
 	mkdir -p "${RESULTS:?}"
 	cd "$BATS_FILE_TMPDIR"
 	cp "$BATS_TEST_DIRNAME/serializable/judge.go" .
-	printf 'module judge\n\ngo 1.23\n' >go.mod
+	printf 'module judge\n\ngo 1.27\n' >go.mod
 	go get github.com/anishathalye/porcupine@v1.3.1
 	go build
 }

@@ -8,7 +8,7 @@
   <version>0.1.0</version>
 
   <properties>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
   </properties>
 
   <dependencies>

@@ -1,12 +1,12 @@
 module shop
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/99designs/gqlgen
 
 require (
 	github.com/99designs/gqlgen v0.17.98
-	github.com/vektah/gqlparser/v2 v2.5.64
+	github.com/vektah/gqlparser/v2 v2.5.69
 )
 
 require (

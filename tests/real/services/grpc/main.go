@@ -35,7 +35,7 @@ func (server) UnaryCall(ctx context.Context, in *pb.SimpleRequest) (*pb.SimpleRe
 }
 
 func (server) StreamingOutputCall(in *pb.StreamingOutputCallRequest, out pb.TestService_StreamingOutputCallServer) error {
-	for i := 0; i < pieces; i++ {
+	for range pieces {
 		if err := out.Send(&pb.StreamingOutputCallResponse{Payload: in.Payload}); err != nil {
 			return err
 		}
@@ -98,7 +98,7 @@ func checkStreams(client pb.TestServiceClient, payload *pb.Payload) {
 	expect(err == nil, "opening an upload", err)
 	both, err := client.FullDuplexCall(ctx)
 	expect(err == nil, "opening a dialogue", err)
-	for i := 0; i < pieces; i++ {
+	for range pieces {
 		_, err = down.Recv()
 		expect(err == nil, "a piece of the download", err)
 		err = up.Send(&pb.StreamingInputCallRequest{Payload: payload})

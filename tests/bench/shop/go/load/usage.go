@@ -58,7 +58,7 @@ func (u usage) add(pid string) {
 	threads, _ := filepath.Glob("/proc/" + pid + "/task/*")
 	for _, thread := range threads {
 		u[name]["switches"] += word(read(thread, "schedstat"), 2)
-		for _, child := range strings.Fields(read(thread, "children")) {
+		for child := range strings.FieldsSeq(read(thread, "children")) {
 			u.add(child)
 		}
 	}

@@ -97,12 +97,11 @@ final class ClientCall extends Exchange {
             future.completeExceptionally(e);
           }
         };
-    future.whenComplete(
-        (value, thrown) -> {
-          if (thrown != null) {
-            cancel();
-          }
-        });
+    future.whenComplete((value, thrown) -> {
+      if (thrown != null) {
+        cancel();
+      }
+    });
     return future;
   }
 

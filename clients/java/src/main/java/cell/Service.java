@@ -133,11 +133,10 @@ public final class Service {
   private static <Q extends MessageLite> Receiver<Q> requests(
       Method<Q, ?> method, ServerCall call) {
     return () ->
-        call.receive(
-            item -> {
-              call.streamed.incrementAndGet();
-              return method.parseRequest(item);
-            });
+        call.receive(item -> {
+          call.streamed.incrementAndGet();
+          return method.parseRequest(item);
+        });
   }
 
   private static <I, R extends MessageLite> byte[] stream(

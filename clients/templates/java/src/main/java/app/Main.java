@@ -4,10 +4,8 @@ import app.api.@SERVICE@Server;
 import cell.Server;
 
 /** Serves until the node stops the cell. */
-public final class Main {
-  private Main() {}
-
-  public static void main(String[] args) {
+final class Main {
+  void main() {
     new Server().add(@SERVICE@Server.bind(new Handlers())).serve();
   }
 }
