@@ -15,6 +15,10 @@ version=v0.8.2
 tools=$(dirname "$module")/staticcheck-$version
 [ -x "$tools/staticcheck" ] || GOBIN=$tools go install "honnef.co/go/tools/cmd/staticcheck@$version"
 
+# Debian's protoc-gen-go uses fields that the library has deprecated since, so take the library's own.
+(cd "$module" && GOBIN=$tools go install google.golang.org/protobuf/cmd/protoc-gen-go)
+PATH=$tools:$PATH
+
 for proto; do
 	$GENERATE -q "$proto" --language go --output "$module/gen/$(basename "$proto" .proto)"
 done

@@ -101,7 +101,7 @@ final class ConformanceCell implements ConformanceServer {
       while (!counters.containsKey(counter)) {
         call.sleep(Duration.ofMillis(5));
       }
-    } catch (CellException _) {
+    } catch (CellException cancelled) {
       counters.merge(counter + ".cancelled", 1L, Long::sum);
       throw cancelled;
     }

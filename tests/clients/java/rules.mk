@@ -46,13 +46,17 @@ $(JAVA_PROTOBUF) $(JAVA_FORMAT) &:
 JAVA_LINT := $(JAVAC) -J-Xms1g -Xlint:all -Werror -Xdoclint:all,-missing -Xdoclint/package:cell \
 	-d $(JAVA_OUT)/lint/classes -cp $(JAVA_OUT)/lint/classes:$(JAVA_PROTOBUF):/usr/share/java/junit4.jar
 
+# javac warns of the field that protoc writes for a oneof. Debian's protoc does not yet mark it.
+JAVA_MARK_ONEOFS := /^ *private int .*Case_ = 0;$$/{n;s/private java.lang.Object/@SuppressWarnings("serial") &/}
+
 # Projects of earlier releases compile the runtime and the generated code for Java 17.
 lint-java: $(GENERATOR) $(JAVA_PROTOBUF) $(JAVA_FORMAT)
 	$(call say,LINT,java) java $(JAVA_QUICK) -jar $(JAVA_FORMAT) --dry-run --set-exit-if-changed \
 		$(JAVA_SOURCES) $(wildcard tests/bench/clients/java/*.java)
-	@rm -rf $(JAVA_OUT)/lint
+	@rm -rf $(JAVA_OUT)/lint && mkdir -p $(JAVA_OUT)/lint/classes
 	@for proto in $(LINT_PROTOS) tests/clients/java/clashes.proto; do \
 		$(GENERATE) -q $$proto -l java -p cells.$$(basename $$proto .proto) -o $(JAVA_OUT)/lint || exit 1; \
 	done
+	@sed -i '$(JAVA_MARK_ONEOFS)' $(JAVA_OUT)/lint/cells/*/*.java
 	@$(JAVA_LINT) --release 17 $(JAVA_LIBRARY) $(JAVA_OUT)/lint/cells/*/*.java
 	@$(JAVA_LINT) --release 25 $(filter-out $(JAVA_LIBRARY),$(JAVA_SOURCES))

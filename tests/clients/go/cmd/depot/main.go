@@ -133,7 +133,7 @@ func transactions(apart context.Context, say func(...any)) {
 		return put(ctx, "t", load+1)
 	}))
 	check(host.Atomic(apart, func(ctx context.Context) error {
-		for i := 0; i < 40; i++ {
+		for i := range 40 {
 			must(crates.Insert(ctx, &depot.Crate{Label: fmt.Sprint(i), Code: make([]byte, 10000)}))
 		}
 		say(len(must(host.Query[*depot.Text](ctx, "SELECT label AS text FROM crate"))))
@@ -164,7 +164,7 @@ func locks(apart context.Context, say func(...any)) {
 		return put(ctx, "n", 0)
 	}))
 	tokens, done := map[uint64]bool{}, make(chan uint64)
-	for i := 0; i < 8; i++ {
+	for range 8 {
 		go func() {
 			var token uint64
 			check(door.Do(apart, func(ctx context.Context) error {
@@ -174,7 +174,7 @@ func locks(apart context.Context, say func(...any)) {
 			done <- token
 		}()
 	}
-	for i := 0; i < 8; i++ {
+	for range 8 {
 		tokens[<-done] = true
 	}
 	say(len(tokens))

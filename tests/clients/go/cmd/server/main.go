@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"cell.internal/cell"
-	"google.golang.org/protobuf/proto"
 
 	"celltest/describe"
 	pb "celltest/gen/conformance"
@@ -50,7 +49,7 @@ func callInfo(ctx context.Context) *pb.CallInfo {
 	}
 	info.Tenant, _ = cell.ValueFrom(ctx, "tenant")
 	if deadline, ok := ctx.Deadline(); ok {
-		info.TimeoutMs = proto.Uint64(uint64(time.Until(deadline).Milliseconds()))
+		info.TimeoutMs = new(uint64(time.Until(deadline).Milliseconds()))
 	}
 	if trace, ok := cell.TraceFrom(ctx); ok {
 		info.Trace = append(append(trace.TraceID[:], trace.SpanID[:]...), trace.Flags)
