@@ -61,8 +61,8 @@ type carts struct {
 
 func newCarts() *carts {
 	c := new(carts)
-	for user := uint32(0); user < users; user++ {
-		for i := uint32(0); i < cartItems; i++ {
+	for user := range uint32(users) {
+		for i := range uint32(cartItems) {
 			item := &pb.Item{Product: 1 + (user*7+i*31)%products, Count: 1 + (user+i)%4}
 			c.carts[user].Items = append(c.carts[user].Items, item)
 		}

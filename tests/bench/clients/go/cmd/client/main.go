@@ -7,7 +7,7 @@ import (
 	"io"
 	"log"
 	"os"
-	"sort"
+	"slices"
 	"syscall"
 	"time"
 
@@ -98,7 +98,7 @@ func measure(call echoFunc, inFlight int, duration time.Duration) {
 		all = append(all, <-results...)
 	}
 	elapsed := time.Since(start)
-	sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })
+	slices.Sort(all)
 	fmt.Println(len(all), elapsed.Nanoseconds(), all[len(all)/2].Nanoseconds())
 }
 
