@@ -40,7 +40,7 @@ func history(out *bufio.Writer, random *rand.Rand) {
 	say := func(what string, a, b int) { fmt.Fprintln(out, what, a, b, breaker.State()) }
 
 	fmt.Fprintln(out, "new", failures, probes, openMs)
-	for id := 0; id < steps; id++ {
+	for id := range steps {
 		// Only Cell's breaker replaces a probe that hangs, so no call begins beside such a one.
 		hangs := len(running) > 0 && time.Since(running[0].began) > open &&
 			breaker.State() == gobreaker.StateHalfOpen
@@ -77,7 +77,7 @@ func TestWrite(t *testing.T) {
 	}
 	out := bufio.NewWriter(file)
 	synctest.Test(t, func(*testing.T) {
-		for seed := 0; seed < n; seed++ {
+		for seed := range n {
 			history(out, rand.New(rand.NewSource(int64(seed))))
 		}
 	})
