@@ -3,7 +3,7 @@
 
 # ---- -Oz, the smallest, for declarations and their checks. It wins over -Os. ----
 
-TINY_SOURCES := $(wildcard cells/postgres/macros/*.c cells/postgres/sql/ddl*.c \
+TINY_SOURCES := $(wildcard cells/cache/macro*.c cells/cache/cmd*.c cells/postgres/macros/*.c cells/postgres/sql/ddl*.c \
 	$(patsubst %,core/tables/table-server/%.c,crud* emit* external/* migrate_judge read read_* driver/provi*))
 TINY_OBJECTS := $(call objects,$(TINY_SOURCES))
 # gcc has that level from version 12 on.
@@ -53,7 +53,7 @@ SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template 
 SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
 # These expand the macros of the cache, or serve a miss, a change or a purge.
 SMALL_SOURCES += $(wildcard $(patsubst %,cells/cache/%.c,macro* until main metrics cdn redis relay rpc scope sessions tunnel)) \
-	$(patsubst %,cells/cache/client/%.c,cdn expiry invalidate memoize name preload purger session watch)
+	$(patsubst %,cells/cache/client/%.c,cdn expiry flight image invalidate memoize name needs preload purger session watch)
 # These run once in a round of alerts.
 SMALL_SOURCES += $(filter-out cells/alert/cmd%,$(wildcard cells/alert/*.c))
 # It waits for the network, and libraries do its hashing and parsing.
@@ -109,6 +109,13 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,migrate_shared tapped
 # These run once for a request, which then waits for a database.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key by_key_read commit query reading request) \
 	cells/postgres/rpc/batch.c cells/postgres/pg/statement.c
+# These load a schema, or check a document that is then cached.
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/graphql/%.c,binding/abstract binding/api binding/shape binding/types \
+	execution/introspect graph language/*))
+# These serve a declaration, a release, a schedule or the owner.
+SMALL_SOURCES += $(patsubst %,cells/stream/%.c,declare erase fit merge move release report) \
+	$(patsubst %,cells/http/%.c,follow grpc/reflection site/order site/sites) $(patsubst %,cells/jobs/%.c,cron cut rpc_change rpc_read) \
+	$(patsubst %,cells/celldb/%.c,move/mover move/order move/plan move/rows move/service move/transfer raft/audit raft/keys rpc/admin rpc/history)
 SMALL_OBJECTS := $(call objects,$(filter-out $(TINY_SOURCES) core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
