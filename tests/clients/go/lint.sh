@@ -11,13 +11,13 @@ export CGO_ENABLED=0 GOWORK=off GOFLAGS=-buildvcs=false
 export GOGC=400
 
 # Each release of staticcheck supports only a few releases of Go.
-case $(go env GOVERSION) in
-go1.19* | go1.2[0-2]*) version=v0.4.7 ;;
-go1.2[34]*) version=v0.6.1 ;;
-*) version=v0.7.0 ;;
-esac
+version=v0.8.2
 tools=$(dirname "$module")/staticcheck-$version
 [ -x "$tools/staticcheck" ] || GOBIN=$tools go install "honnef.co/go/tools/cmd/staticcheck@$version"
+
+# Debian's protoc-gen-go uses fields that the library has deprecated since, so take the library's own.
+(cd "$module" && GOBIN=$tools go install google.golang.org/protobuf/cmd/protoc-gen-go)
+PATH=$tools:$PATH
 
 for proto; do
 	$GENERATE -q "$proto" --language go --output "$module/gen/$(basename "$proto" .proto)"
