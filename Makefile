@@ -287,7 +287,10 @@ $(O)/share/cell/cell.mk: core/compiler/cellc/cell.mk
 CXX_CHECKS := lib/cell/cxx/cc1plus
 $(CXX_CHECKS:%=$(O)/%): core/compiler/cellc/cxx-check.sh
 	@install -D $< $@
-$(O)/bin/cellc: | $(O)/share/cell/cell.mk $(CXX_CHECKS:%=$(O)/%)
+CXX_DRIVERS := $(addprefix lib/cell/cxx/bin/,c++ cc g++ gcc)
+$(CXX_DRIVERS:%=$(O)/%): core/compiler/cellc/cxx-driver.sh
+	@install -D $< $@
+$(O)/bin/cellc: | $(O)/share/cell/cell.mk $(addprefix $(O)/,$(CXX_CHECKS) $(CXX_DRIVERS))
 
 run-mesh: all
 	@O=$(O) sh scripts/run-mesh.sh
@@ -379,6 +382,7 @@ INSTALLED := \
 	data:$(O)/share/cell/summaries:share/cell/summaries \
 	data:core/compiler/cellc/cell.mk:share/cell/cell.mk \
 	$(CXX_CHECKS:%=script:core/compiler/cellc/cxx-check.sh:%) \
+	$(CXX_DRIVERS:%=script:core/compiler/cellc/cxx-driver.sh:%) \
 	data:core/commands/cell/cli/completion.bash:share/bash-completion/completions/cell \
 	data:core/commands/cell/cli/completion.zsh:share/zsh/site-functions/_cell \
 	data:core/commands/cell/cli/completion.fish:share/fish/vendor_completions.d/cell.fish \

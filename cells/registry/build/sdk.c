@@ -12,7 +12,8 @@
 static const char *const files[] = {
 	"bin/cell",      "bin/cellc",          "bin/protoc-gen-cell",
 	"lib/libcell.a", "lib/libcellstore.a", "share/cell/cell.mk",
-	"lib/cell/cxx/cc1plus",
+	"lib/cell/cxx/cc1plus", "lib/cell/cxx/bin/c++", "lib/cell/cxx/bin/cc",
+	"lib/cell/cxx/bin/g++", "lib/cell/cxx/bin/gcc",
 };
 #define N_FILES (sizeof files / sizeof files[0])
 

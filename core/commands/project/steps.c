@@ -49,6 +49,20 @@ static int folder_prepend(const char *variable, const char *folder, struct cell_
 	return 0;
 }
 
+/* Whether g++ is from outside the distribution. It may then not heed $COMPILER_PATH. */
+static bool gxx_is_foreign(void)
+{
+	char path[PATH_MAX], resolved[PATH_MAX];
+
+	for (const char *at = getenv("PATH"), *end; at && *at; at = end + (*end == ':')) {
+		end = strchrnul(at, ':');
+		(void)snprintf(path, sizeof path, "%.*s/g++", (int)(end - at), at);
+		if (realpath(path, resolved))
+			return strncmp(resolved, "/usr/bin/", strlen("/usr/bin/")) != 0;
+	}
+	return false;
+}
+
 /* Put cxx-check.sh before gcc's C++ compiler. */
 static int cxx_check_enable(struct cell_error *err)
 {
@@ -65,6 +79,12 @@ static int cxx_check_enable(struct cell_error *err)
 	(void)setenv("CCACHE_NODIRECT", "1", 1);
 	(void)setenv("CCACHE_NODEPEND", "1", 1);
 	r = folder_prepend("COMPILER_PATH", folder, err);
+	if (r == 0 && gxx_is_foreign()) {
+		char drivers[PATH_MAX];
+
+		(void)snprintf(drivers, sizeof drivers, "%s/bin", folder);
+		r = folder_prepend("PATH", drivers, err);
+	}
 	free(folder);
 	return r;
 }

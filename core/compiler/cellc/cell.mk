@@ -70,6 +70,11 @@ cell_cxx := $(CELL)/lib/cell/cxx
 ifeq ($(findstring $(cell_cxx),$(COMPILER_PATH)),)
 export COMPILER_PATH := $(cell_cxx)$(if $(COMPILER_PATH),:$(COMPILER_PATH))
 endif
+# A gcc from outside the distribution may not heed that variable.
+cell_gxx := $(realpath $(firstword $(wildcard $(addsuffix /g++,$(subst :, ,$(PATH))))))
+ifneq ($(filter-out /usr/bin/% %/lib/cell/cxx/bin/g++,$(cell_gxx)),)
+export PATH := $(cell_cxx)/bin:$(PATH)
+endif
 ifeq ($(findstring -gen-cdb-fragment-path,$(CCC_OVERRIDE_OPTIONS)),)
 export CCC_OVERRIDE_OPTIONS := $(shell $(CELL)/bin/cellc --clang-options)
 # ccache then runs the preprocessor for a hit too, and clang records that.

@@ -35,7 +35,7 @@ preprocess() {
 	"$real" -E -D__CELLC__ "$@" 2>/dev/null
 }
 
-COMPILER_PATH=$(others "$COMPILER_PATH")
+COMPILER_PATH=$(others "${COMPILER_PATH:-}")
 [ -n "$COMPILER_PATH" ] || unset COMPILER_PATH
 real=$("$COLLECT_GCC" -print-prog-name=cc1plus)
 

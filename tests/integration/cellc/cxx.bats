@@ -125,7 +125,7 @@ refuses() {
 @test "a compiler that the Makefile calls by name finds a guard outside the project" {
 	mkdir ../outside
 	echo '#include <show.h>' >show.cc
-	for compiler in g++ "$(command -v g++) -MMD -pipe" 'gcc -save-temps'; do
+	for compiler in g++ '/usr/bin/g++ -MMD -pipe' 'c++ -MMD -pipe' 'gcc -save-temps'; do
 		printf 'show.o:\n\t%s -w -I../outside -c show.cc\n' "$compiler" >Makefile
 		cp show.txt ../outside/show.h
 		refuses show.h:1:3 auth::protected cell build --offline

@@ -84,6 +84,21 @@ static int path_leave(const char *name, struct cell_arena *arena, struct cell_er
 	return setenv("PATH", left, 1) < 0 ? no_memory(err, "$PATH") : 0;
 }
 
+/* Take the folder of cxx-driver.sh out of $PATH. Our caches must know the real compiler. */
+static int drivers_leave(struct cell_arena *arena, struct cell_error *err)
+{
+	static const char suffix[] = "/lib/cell/cxx/bin:";
+
+	for (const char *all, *end; (end = strstr(all = path_folders(), suffix));) {
+		const char *colon = memrchr(all, ':', (size_t)(end - all));
+		const char *left = cell_arena_printf(arena, "%.*s%s", colon ? (int)(colon + 1 - all) : 0, all, end + strlen(suffix));
+
+		if (!left || setenv("PATH", left, 1) < 0)
+			return no_memory(err, "$PATH");
+	}
+	return 0;
+}
+
 int compiler_find(struct compiler *ret, const char *words, struct cell_arena *arena,
 		  struct cell_error *err)
 {
@@ -91,7 +106,7 @@ int compiler_find(struct compiler *ret, const char *words, struct cell_arena *ar
 	const char *name;
 	char **list;
 	size_t n;
-	int r = command_split(words, strlen(words), arena, &list, &n, err);
+	int r = drivers_leave(arena, err) ?: command_split(words, strlen(words), arena, &list, &n, err);
 
 	if (r < 0)
 		return r;
