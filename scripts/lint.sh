@@ -98,9 +98,7 @@ public)
 		$CC -std=$std $strict "$TEMP/$$.c" || wrong "not clean as $std"
 		$CLANG -std=$std $strict "$TEMP/$$.c" || wrong "not clean as $std (clang)"
 	done
-	for std in c++17 c++23; do
-		$CXX -std=$std $strict "$TEMP/$$.cc" || wrong "not clean as $std"
-	done
+	$CXX -std=c++17 $strict "$TEMP/$$.cc" || wrong "not clean as C++"
 	;;
 header)
 	printf '#include "%s"\n' "$PWD/$file" >"$TEMP/$$.c"
@@ -142,6 +140,8 @@ files 'core/*.c' 'cells/*.c' 'tests/*.c' 'clients/*.c' ':!tests/bench' ':!tests/
 analyzed >"$temp/analyzed"
 files ':(glob)core/include/cell/*.h' >"$temp/public"
 run_each public 'public headers as C11, C23, C++' <"$temp/public"
+sed 's|^core/include/\(.*\)|#include <\1>|' "$temp/public" |
+	$CXX -std=c++23 -Wall -Wextra -Wpedantic -Werror -fsyntax-only -Icore/include -I"$O/gen" -x c++ - || failed=1
 run_each header 'headers alone' <"$temp/headers"
 
 files '*.[ch]' ':!tests/bench' ':!tests/formats' ':!tests/integration' ':!tests/real' \

@@ -16,7 +16,7 @@ restricted_root() {
 	local root=$1 volume=$2 path
 	mount -t tmpfs -o mode=755 root "$root"
 	mkdir "$root/proc" "$root/dev" "$root/tmp"
-	for path in /bin /sbin /lib /lib64 /usr /etc "$CELL_TOP" "$CELL_BUILD"; do
+	for path in /bin /sbin /lib /lib64 /usr /opt /etc "$CELL_TOP" "$CELL_BUILD"; do
 		if [ -L "$path" ]; then
 			cp -P --parents "$path" "$root"
 		elif [ -d "$path" ]; then

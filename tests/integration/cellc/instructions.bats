@@ -24,8 +24,8 @@ setup() {
 		skip "NOTHING IS COUNTED: the bounds are those of the hash with AVX2"
 	export CELL_WAKE=sleep
 	node_start
-	# How long $PATH is shall not count.
-	CELLC_CC=$(command -v gcc)
+	# How long $PATH is shall not count. cellc remembers nothing of a compiler that is a script.
+	CELLC_CC=/usr/bin/gcc
 	export CELLC_CC XDG_CACHE_HOME=$dir/cache
 	mkdir -p "$dir/project/.cell"
 	cd "$dir/project" || return
