@@ -176,6 +176,7 @@ static void diag_open(struct driver *driver)
 	struct diag_options options = {
 		.color = is_colored(&driver->line),
 		.as_json = driver->line.json_diagnostics,
+		.as_sarif = driver->line.sarif_diagnostics,
 		.warnings_are_errors = driver->line.warnings_are_errors,
 		.no_warnings = driver->line.no_warnings,
 	};

@@ -146,7 +146,9 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	run cellc --features db=off -c src/bank.c
 	[[ $output == *"src/account.h:1:10: note: 'account_fetch' may be declared by db::table, but the feature 'db' is off"* ]]
 	# What reads messages as JSON gets one document.
-	cellc -fdiagnostics-format=json -c src/bank.c 2>"$dir/json" || true
+	local format=sarif-stderr
+	gcc -fdiagnostics-format=$format -E -xc /dev/null >/dev/null 2>&1 || format=json
+	cellc -fdiagnostics-format=$format -c src/bank.c 2>"$dir/json" || true
 	json_says . <"$dir/json"
 }
 

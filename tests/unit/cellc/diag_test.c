@@ -124,6 +124,33 @@ TEST(colours_as_gcc)
 		"[\033[01;35m\033[K-Wcell=db\033[m\033[K]\n");
 }
 
+TEST(writes_sarif_at_the_end)
+{
+	static const struct diag_options options = { .as_json = true, .as_sarif = true };
+	const struct place place = { "a b.c", 2, 10, 5 };
+	const char *level, *text, *uri, *next;
+	struct caught caught;
+	json_t *all;
+	int line;
+
+	caught_open(&caught, &options);
+	diag_say(caught.diag, SEVERITY_ERROR, &place, "db", "a \"quoted\" text");
+	diag_say(caught.diag, SEVERITY_NOTE, NULL, NULL, "a note");
+	all = json_loads(caught_close(&caught), 0, NULL);
+	ck_assert_int_eq(
+		json_unpack(all, "{s:[{s:[{s:s,s:{s:s},s:[{s:{s:{s:s},s:{s:i}}}]},{s:s}]}]}",
+			    "runs", "results", "level", &level, "message", "text", &text,
+			    "locations", "physicalLocation", "artifactLocation", "uri", &uri,
+			    "region", "startLine", &line, "level", &next),
+		0);
+	ck_assert_str_eq(level, "error");
+	ck_assert_str_eq(text, "a \"quoted\" text");
+	ck_assert_str_eq(uri, "a%20b.c");
+	ck_assert_int_eq(line, 2);
+	ck_assert_str_eq(next, "note");
+	json_decref(all);
+}
+
 TEST(writes_json_at_the_end)
 {
 	static const struct diag_options options = { .as_json = true };

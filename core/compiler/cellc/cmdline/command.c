@@ -175,7 +175,10 @@ static int option_apply(struct parser *parser, const struct option *option,
 		line->color = false;
 		line->color_is_set = true;
 		break;
-	case DO_FORMAT: line->json_diagnostics = starts_with(argument, "json"); break;
+	case DO_FORMAT:
+		line->sarif_diagnostics = strcmp(argument, "sarif-stderr") == 0;
+		line->json_diagnostics = line->sarif_diagnostics || starts_with(argument, "json");
+		break;
 	case DO_WERROR: line->warnings_are_errors = true; break;
 	case DO_NO_WERROR: line->warnings_are_errors = false; break;
 	case DO_NO_WARNINGS: line->no_warnings = true; break;

@@ -74,6 +74,7 @@ struct command_line {
 	bool is_relocatable;  /* -r: what comes out is linked again */
 	bool color, color_is_set;
 	bool json_diagnostics;
+	bool sarif_diagnostics; /* that JSON is SARIF */
 	bool warnings_are_errors, no_warnings;
 	/* cellc's own: from $CELLC_FLAGS and argv */
 	bool locked, offline, strict, fresh, fix, start, verbose, with_cell;

@@ -4,6 +4,7 @@
 
 #include <cell/internal/fd.h>
 #include <cell/internal/json_escape.h>
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -292,28 +293,73 @@ static void put_json(struct diag *diag, FILE *stream, const struct message *mess
 	put_json_string(stream, message->text);
 }
 
+static void put_sarif_place(struct diag *diag, FILE *stream, const struct place *place)
+{
+	fputs(", \"locations\": [{\"physicalLocation\": {\"artifactLocation\": {\"uri\": \"",
+	      stream);
+	for (const char *at = place->file; *at; at++) {
+		if (isalnum((unsigned char)*at) || strchr("/-._~", *at))
+			putc(*at, stream);
+		else
+			fprintf(stream, "%%%02X", (unsigned char)*at);
+	}
+	fprintf(stream, "\"}, \"region\": {\"startLine\": %u, \"startColumn\": %u}}}]",
+		place->line, display_column(diag, place, place->column) ?: 1);
+}
+
+/* Each message is a result, also a note. */
+static void put_all_sarif(struct diag *diag, FILE *stream)
+{
+	fputs("{\"version\": \"2.1.0\", \"runs\": [{\"tool\": {\"driver\": {\"name\": \"cellc\"}}, "
+	      "\"results\": [",
+	      stream);
+	for (size_t i = 0; i < diag->said.n; i++) {
+		const struct message *message = &diag->said.items[i];
+		const char *level = message->is_error ? "error" : "warning";
+
+		fprintf(stream, "%s{\"level\": \"%s\", \"ruleId\": ", i ? ", " : "",
+			message->severity == SEVERITY_NOTE ? "note" : level);
+		put_json_string(stream, option_of(diag, message) ?: "cellc");
+		fputs(", \"message\": {\"text\": ", stream);
+		put_json_string(stream, message->text);
+		putc('}', stream);
+		if (message->place.file && message->place.line)
+			put_sarif_place(diag, stream, &message->place);
+		putc('}', stream);
+	}
+	fputs("]}]}\n", stream);
+}
+
+static void put_all_json(struct diag *diag, FILE *stream)
+{
+	putc('[', stream);
+	for (size_t i = 0; i < diag->said.n;) {
+		if (i)
+			fputs(", ", stream);
+		put_json(diag, stream, &diag->said.items[i++]);
+		fputs(", \"children\": [", stream);
+		for (bool first = true;
+		     i < diag->said.n && diag->said.items[i].severity == SEVERITY_NOTE;
+		     first = false) {
+			if (!first)
+				fputs(", ", stream);
+			put_json(diag, stream, &diag->said.items[i++]);
+			putc('}', stream);
+		}
+		fputs("]}", stream);
+	}
+	fputs("]\n", stream);
+}
+
 static void print_all_json(struct diag *diag)
 {
 	struct text text = { 0 };
 
 	text.stream = must(open_memstream(&text.bytes, &text.len));
-	putc('[', text.stream);
-	for (size_t i = 0; i < diag->said.n;) {
-		if (i)
-			fputs(", ", text.stream);
-		put_json(diag, text.stream, &diag->said.items[i++]);
-		fputs(", \"children\": [", text.stream);
-		for (bool first = true;
-		     i < diag->said.n && diag->said.items[i].severity == SEVERITY_NOTE;
-		     first = false) {
-			if (!first)
-				fputs(", ", text.stream);
-			put_json(diag, text.stream, &diag->said.items[i++]);
-			putc('}', text.stream);
-		}
-		fputs("]}", text.stream);
-	}
-	fputs("]\n", text.stream);
+	if (diag->options.as_sarif)
+		put_all_sarif(diag, text.stream);
+	else
+		put_all_json(diag, text.stream);
 	if (fclose(text.stream) == 0)
 		(void)fd_write_all(diag->fd, text.bytes, text.len);
 	free(text.bytes);

@@ -25,6 +25,7 @@ struct diag;
 struct diag_options {
 	bool color;
 	bool as_json;            /* gcc's format: one array at the end */
+	bool as_sarif;           /* with `as_json`: SARIF 2.1.0 in its place */
 	bool warnings_are_errors;
 	bool no_warnings;
 };
