@@ -241,8 +241,8 @@ text() {
 }
 
 @test "attributes: the compiler's encodings and line ends" {
-	# Latin-1, converted once or not at all.
-	text '/* \xe9 */\n[[t::x]] const char *s = "\xe9";\n' -finput-charset=iso-8859-1
+	# Latin-1, converted once or not at all. Not each build of gcc can convert.
+	CELLC_CC=/usr/bin/gcc text '/* \xe9 */\n[[t::x]] const char *s = "\xe9";\n' -finput-charset=iso-8859-1
 	text '/* \xe9 */\n[[t::x]] const char *s = "\xe9";\n'
 	# A byte-order mark.
 	text '\xef\xbb\xbf[[t::x]] int x;\n' -std=gnu2x
@@ -411,15 +411,15 @@ text() {
 
 @test "the compiler: CELLC_CC, the project, gcc, and never itself" {
 	cd "$dir/ours"
-	[[ "$(cellc --version)" == gcc* ]]
+	[ "$(cellc --version)" = "$(gcc --version)" ]
 	printf '[build]\ncompiler = clang\n' >>.cell/project
 	[[ "$(cellc --version)" == *clang* ]]
-	[[ "$(CELLC_CC='gcc -O2' cellc --version)" == gcc* ]]
+	[ "$(CELLC_CC='gcc -O2' cellc --version)" = "$(gcc --version)" ]
 	run -1 env CELLC_CC=cellc cellc -c main.c
 	[[ $output == "cellc: error: cannot run 'cellc'"* ]]
 	mkdir "$dir/bin"
 	ln -s "$(command -v cellc)" "$dir/bin/gcc"
-	[[ "$(PATH=$dir/bin:$PATH CELLC_CC=gcc cellc --version)" == gcc* ]]
+	[ "$(PATH=$dir/bin:$PATH CELLC_CC=gcc cellc --version)" = "$(gcc --version)" ]
 	printf '[build]\ncompilr = clang\n' >.cell/project
 	run -2 cellc -c main.c
 	[[ $output == *"/.cell/project:2:1: unknown key 'compilr'; did you mean 'compiler'?" ]]
@@ -449,7 +449,11 @@ text() {
 	for file in "$dir"/expected/*.o; do cmp "$file" "${file##*/}"; done
 }
 
+# cellc does not look ahead for a compiler that is a script, as one in /usr/local may be.
+use_binary_gcc() { PATH=$CELL_BUILD/bin:/usr/bin:$PATH; }
+
 @test "a header that changes, or comes to be found first, is seen" {
+	use_binary_gcc
 	cd "$dir/plain"
 	mkdir first
 	verbose() { cellc --cellc-verbose -Ifirst -Iinc -c a.c -o "$dir/o" 2>&1 | grep '^cellc' || true; }
@@ -489,6 +493,7 @@ routes() {
 }
 
 @test "an attribute is found, by whichever way it reaches the compiler" {
+	use_binary_gcc
 	cd "$dir/plain"
 	mkdir one two real
 	echo '[[t::x]] extern int x;' | tee t.h two/next.h real/beside.h >two/deep.h
@@ -521,6 +526,7 @@ routes() {
 }
 
 @test "ordinary sources need no preprocessing" {
+	use_binary_gcc
 	cd "$dir/plain"
 	printf '#pragma once\n#include "../sub/loop.h"\n' >sub/loop.h
 	for CELLC_CC in gcc clang; do

@@ -62,7 +62,9 @@ user_namespaces() { count 'clone.*CLONE_NEWUSER' "$trace.start"; }
 @test "a sandbox has no more bind mounts than it needs" {
 	cell-sandbox --print "$CELL_BUILD/cells/greeter/greeter.cell" >"$trace"
 	# /usr, three names in /etc, two libraries and the program; /lib and its like may be folders.
-	[ "$(grep -vE ' /(s?bin|lib[^/ ]*) ' "$trace" | count '^ *--(ro-)?bind' -)" -eq 7 ]
+	# The machine may also name folders of libraries.
+	sed -n 's|^/.*| & |p' /etc/ld.so.conf /etc/ld.so.conf.d/*.conf >"$trace.folders"
+	[ "$(grep -vE ' /(s?bin|lib[^/ ]*) ' "$trace" | grep -vFf "$trace.folders" | count '^ *--(ro-)?bind' -)" -eq 7 ]
 }
 
 @test "a command loads six libraries, and no locale for ASCII" {

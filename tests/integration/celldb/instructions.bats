@@ -67,7 +67,7 @@ query_takes() { is_within "a query of $1" $(($(total "$1") / LOOK_UPS)) "$2"; }
 engine_takes() { is_within "a commit of $1" $(($(inside "$1" 'engine_(commit|end)') / COMMITS)) "$2"; }
 
 # awake_takes PART MOST: as takes, but without the sleeps. The scheduler decides their number.
-awake_takes() { is_within "a row of $1" $((($(total "$1") - $(inside "$1" sleep_until_event)) / ROWS)) "$2"; }
+awake_takes() { is_within "a row of $1" $((($(total "$1") - $(inside "$1" 'sleep_until_event(.part.0)?')) / ROWS)) "$2"; }
 
 @test "a get, a row of a scan or a query, and a commit take no more instructions than they did" {
 	# The best of three: on a busy machine a side now and then waits once more for the other.
