@@ -27,6 +27,16 @@
 #define RESERVES_TERABYTES false
 #endif
 
+/* Node 26 reserves so much for its compiled code, and RLIMIT_DATA counts all of it. */
+#define NODE_CODE_BYTES ((uint64_t)512 << 20)
+
+static uint64_t data_limit(const struct cell_manifest *manifest)
+{
+	if (manifest->language == CELL_LANGUAGE_TYPESCRIPT)
+		return manifest->memory_bytes + NODE_CODE_BYTES;
+	return manifest->memory_bytes;
+}
+
 size_t limits_plan(struct limit ret[LIMITS_MAX], const struct cell_manifest *manifest,
 		   unsigned controllers)
 {
@@ -41,7 +51,7 @@ size_t limits_plan(struct limit ret[LIMITS_MAX], const struct cell_manifest *man
 	 * private writable memory, which is what malloc() and stacks take.
 	 */
 	if (manifest->memory_bytes && !is_held && !RESERVES_TERABYTES)
-		ret[n++] = (struct limit){ RLIMIT_DATA, manifest->memory_bytes };
+		ret[n++] = (struct limit){ RLIMIT_DATA, data_limit(manifest) };
 	if (manifest->tasks && !(controllers & CELL_CGROUP_TASKS))
 		ret[n++] = (struct limit){ RLIMIT_NPROC, manifest->tasks > NPROC_LEAST
 								 ? manifest->tasks
