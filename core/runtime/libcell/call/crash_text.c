@@ -41,7 +41,8 @@ static bool is_library_source(const char *file)
 		"core/runtime/provider/",
 		"core/runtime/table-client/",
 	};
-	static const char *const parts[] = { "/include/cell/", ".cell.c", ".cell.h" };
+	static const char *const parts[] = { "/include/cell/", ".cell.c", ".cell.h",
+					     "/libsanitizer/" };
 
 	/* Cell's build names its own folder ".". */
 	if (starts_with(file, "./"))
