@@ -77,7 +77,7 @@ runs_and_deploys() {
 
 @test "a project of CMake builds, runs and is deployed" {
 	cat >CMakeLists.txt <<-'E'
-		cmake_minimum_required(VERSION 3.19)
+		cmake_minimum_required(VERSION 4.4)
 		set(CMAKE_C_COMPILER cellc --with-cell)
 		project(bank C)
 		add_library(reports STATIC reports.c)
@@ -191,7 +191,7 @@ runs_and_deploys() {
 
 @test "a deploy passes over the archives of other programs and build folders" {
 	cat >CMakeLists.txt <<-'E'
-		cmake_minimum_required(VERSION 3.19)
+		cmake_minimum_required(VERSION 4.4)
 		set(CMAKE_C_COMPILER cellc --with-cell)
 		set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
 		project(bank C)
