@@ -4,4 +4,3 @@ auth_IMPURE += review walk
 auth_HEADERS := gnutls/gnutls.h
 auth_DEBS := libgnutls28-dev
 auth_MAX_KIB := 1180
-auth_TEST_DEBS := oathtool
