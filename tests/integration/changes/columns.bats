@@ -327,7 +327,8 @@ replace() {
 	says "give '$1' a default"
 	says "write [[$ns::dropped(\"$1\")]] at the table"
 	shop_change "s|/\\* members|$2 &|; s|/\\* values|$3 &|"
-	under_load site_deploy
+	# It writes both members, and may seal one.
+	under_load site_deploy --accept slower
 	shop_change "$6; s|/\\* functions.*|[[db::migration(1)]] int fill(struct cell_call *call) { \\
 		struct item_cursor all = item_each(call); int err = 0; char text[16]; (void)text; \\
 		for (struct item *row; !err \\&\\& (row = item_next(\\&all));) { $4; err = item_put(call, row); } \\
