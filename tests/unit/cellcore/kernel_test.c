@@ -1430,8 +1430,8 @@ TEST(a_removed_engine_with_tables_is_not_sought_elsewhere)
 	kernel.has_tables = has_postgres_tables;
 	expect_refused(connect_to_shipped("postgres"), CELL_UNAVAILABLE, "has tables on");
 	request = connect_to_shipped("mongo");
-	expect(request, KERNEL_ASK);
-	done(request);
+	answer(request, 42, &(struct kernel_remote){ .is_set = true, .node = "node2" }, NULL);
+	(void)expect_granted(request);
 }
 
 static struct kernel_request *connect_at(const char *name, const char *place)
