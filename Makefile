@@ -121,13 +121,17 @@ $(O)/obj/core/runtime/libcell/%.o: private CELL_CFLAGS += -g2 # for scripts/gdb-
 # Optimizing a sanitizer's checks takes longer than running them.
 OPTIMIZE := $(if $(SAN),-Og,-O2)
 
+# if_taken,OPTION: the option, if the compiler takes it
+if_taken = $(shell $(CC) $(1) -E -xc /dev/null >/dev/null 2>&1 && echo $(1))
 # gcc before 14 and clang before 18 know C23 only by the name of its draft.
-C23 := $(shell $(CC) -std=gnu23 -E -xc /dev/null >/dev/null 2>&1 && echo gnu23 || echo gnu2x)
+C23 := $(or $(call if_taken,-std=gnu23),-std=gnu2x)
+# From gcc 15 on, {0} clears only the first member of a union. The code of protobuf-c needs all.
+ZERO_UNIONS := $(call if_taken,-fzero-init-padding-bits=unions)
 
 # -fPIC everywhere: the same objects serve the archive and the shared library.
 # No fused multiply-add: replicas on ARM and on x86-64 must compute the same bits.
 CELL_CPPFLAGS := -D_GNU_SOURCE -Icore/include -I$(O)/gen
-CELL_CFLAGS := -std=$(C23) $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
+CELL_CFLAGS := $(C23) $(ZERO_UNIONS) $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
 	-ffp-contract=off -fstack-protector-strong $(WARNINGS)
 CELL_LDFLAGS := -Wl,--as-needed -Wl,--build-id -Wl,--hash-style=gnu -Wl,-z,relro -Wl,-z,now
 DROP_UNUSED := -Wl,--gc-sections

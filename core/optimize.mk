@@ -7,7 +7,7 @@ TINY_SOURCES := $(wildcard cells/cache/macro*.c cells/cache/cmd*.c cells/postgre
 	$(patsubst %,core/tables/table-server/%.c,crud* emit* external/* migrate_judge read read_* driver/provi*))
 TINY_OBJECTS := $(call objects,$(TINY_SOURCES))
 # gcc has that level from version 12 on.
-TINY_LEVEL := $(shell $(CC) -Oz -E -xc /dev/null >/dev/null 2>&1 && echo -Oz || echo -Os)
+TINY_LEVEL := $(or $(call if_taken,-Oz),-Os)
 
 # ---- -Os, where size counts more than speed ----
 
