@@ -356,7 +356,7 @@ static void connection_new(struct tcp *tcp, int client, const union address *add
 static void on_client(struct ev_loop *, ev_io *io, int)
 {
 	struct tcp *tcp = container(io, struct tcp, io);
-	union address address = { 0 };
+	union address address = {};
 	socklen_t size = sizeof address;
 	int fd = accept4(io->fd, &address.any, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
 

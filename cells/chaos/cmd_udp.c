@@ -180,7 +180,7 @@ static void on_client(struct ev_loop *, ev_io *io, int)
 	struct udp *udp = container(io, struct udp, io);
 
 	for (int i = 0; i < ROUND; i++) {
-		union address client = { 0 };
+		union address client = {};
 		socklen_t size = sizeof client;
 		ssize_t n =
 			recvfrom(io->fd, udp->buffer, DATAGRAM_SIZE, 0, &client.any, &size);

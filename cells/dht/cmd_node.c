@@ -67,7 +67,7 @@ static int addresses_add(struct command *command, struct addresses *addresses,
 				    "%.80s: %s", host, gai_strerror(r));
 	for (struct addrinfo *one = found; one && addresses->n < ADDRESSES_MAX;
 	     one = one->ai_next) {
-		union address address = { 0 };
+		union address address = {};
 
 		memcpy(&address, one->ai_addr, one->ai_addrlen);
 		address_print(printed, &address);

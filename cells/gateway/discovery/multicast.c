@@ -64,7 +64,7 @@ static void on_pause_end(struct ev_loop *loop, ev_timer *timer, int)
 
 static union address group_of(sa_family_t family, unsigned interface)
 {
-	union address group = { 0 };
+	union address group = {};
 
 	group.any.sa_family = family;
 	if (family == AF_INET) {

@@ -106,7 +106,7 @@ void quic_port_send(struct quic_port *port, const struct quic_path *path,
 	struct quic_path own = *path;
 
 	if (!address_is_any(&port->udp.bound))
-		own.local = (union address){ 0 };
+		own.local = (union address){};
 	if (path_convert(&own, port))
 		(void)udp_send(&port->udp, bytes,
 			       &(struct udp_burst){ own.local, own.remote, len, len });

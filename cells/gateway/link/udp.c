@@ -148,7 +148,7 @@ static int send_once(struct udp *udp, const uint8_t *bytes, size_t len, uint16_t
 		     const struct udp_burst *burst)
 {
 	struct iovec piece = { (uint8_t *)bytes, len };
-	union control control = { 0 };
+	union control control = {};
 	struct msghdr message = {
 		.msg_name = (void *)&burst->to,
 		.msg_namelen = address_size(&burst->to),

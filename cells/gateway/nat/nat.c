@@ -213,7 +213,7 @@ static void registration_update(struct nat *nat, size_t i)
 {
 	const struct nat_rendezvous *wanted = &nat->gateway->settings.nat.rendezvous[i];
 	struct registration *registration = &nat->registrations[i];
-	union address address = { 0 };
+	union address address = {};
 	struct endpoint endpoint;
 
 	(void)address_parse(&address, wanted->address,

@@ -117,7 +117,7 @@ static int listener_add(struct http_server *server, int fd, bool is_tls)
 	struct listener *listener = &server->listeners[server->n_listeners];
 	const char **url = &server->urls[server->n_listeners++];
 	char text[ADDRESS_TEXT_SIZE];
-	union address address = { 0 };
+	union address address = {};
 	socklen_t size = sizeof address;
 
 	*listener = (struct listener){ .is_tls = is_tls };

@@ -51,7 +51,7 @@ static int parse_host(union address *ret_address, char *host)
 
 int address_parse(union address *ret_address, const char *text, struct cell_error *err)
 {
-	union address address = { 0 };
+	union address address = {};
 	char host[ADDRESS_TEXT_SIZE];
 	const char *colon = strrchr(text, ':');
 	size_t len = colon ? (size_t)(colon - text) : 0;

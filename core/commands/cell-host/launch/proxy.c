@@ -57,7 +57,7 @@ static bool lists_localhost(const struct names *names, uint16_t port)
 static uint16_t destination_find(const struct proxy *proxy, int fd,
 				 char host[static HOST_SIZE])
 {
-	union local_address to = { 0 };
+	union local_address to = {};
 	const uint8_t *v4 = (const uint8_t *)&to.v4.sin_addr;
 
 	(void)getsockname(fd, &to.any, &(socklen_t){ sizeof to });

@@ -40,7 +40,7 @@ int server_address(struct command *command, const char *text,
 		return err;
 	ret_address[0] = '\0';
 	for (const struct addrinfo *at = found; at && !*ret_address; at = at->ai_next) {
-		union address address = { 0 };
+		union address address = {};
 
 		if (at->ai_addrlen > sizeof address)
 			continue;
