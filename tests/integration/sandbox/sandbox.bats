@@ -82,12 +82,23 @@ refused() {
 	[ "$output" = "write: allowed" ]
 }
 
+# only_leads_to_libraries PATH: the loader's settings name it, or all that a cell sees in it
+only_leads_to_libraries() {
+	local entry output settings=(/etc/ld.so.conf /etc/ld.so.conf.d/*.conf)
+	! grep -qxF "$1" "${settings[@]}" || return 0
+	grep -q "^$1/" "${settings[@]}" || { echo "unexpected: $1"; return 1; }
+	sandbox "$dir/probe.cell" -- list "$1"
+	for entry in $output; do
+		[[ $entry =~ ^(list:|allowed)$ ]] || only_leads_to_libraries "$1/$entry" || return
+	done
+}
+
 @test "the root folder holds what a cell needs and no more" {
 	sandbox "$dir/probe.cell" -- list /
 	for entry in $output; do
 		case $entry in
 		bin | sbin | lib | lib32 | lib64 | libx32 | usr | etc | proc | dev | tmp | cell | list: | allowed) ;;
-		*) echo "unexpected: $entry"; false ;;
+		*) only_leads_to_libraries "/$entry" ;;
 		esac
 	done
 	sandbox "$dir/probe.cell" -- list /etc
