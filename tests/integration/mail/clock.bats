@@ -64,5 +64,5 @@ is_offered() { [ "$(grep -c "$1" "$smtp/offered")" -ge "$2" ]; }
 	clock_set +192h
 	until_so 60 mail_is unknown@example.org null
 	mail_is spam@example.org failed
-	mail_health_says 'mail has failed'
+	until_so 60 mail_health_says 'mail has failed'
 }
