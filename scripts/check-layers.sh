@@ -78,7 +78,7 @@ core_pure=$(
 		migrate_judge migrate_print nested nested_shape rename row row_finish rules \
 		schema schema_check value value_parse
 	sources tables/table-server/merge json match node object value
-	sources tables/table-server/driver apply by_key_read by_key_sum net net_order net_park net_rows reading reference request sql view
+	sources tables/table-server/driver apply by_key_read by_key_sum net net_order net_park net_rebase net_rows reading reference request sql view
 )
 # Each layer of core may use only those before it. None uses the kernel.
 layers='runtime compiler tables shared commands'

@@ -15,6 +15,11 @@
 #define FIRES_SQL                                                                            \
 	"tgenabled <> 'D' AND (NOT tgisinternal OR tgconstraint = 0) "                       \
 	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid"
+/* Each exec runs this, and the hash tables of TREE_SQL would cost more than the search. */
+#define TRIGGERS_SQL                                                                         \
+	"pg_trigger t WHERE tgrelid = ANY (ARRAY(SELECT relid::oid "                         \
+	"FROM pg_partition_tree($1::text::regclass)) || $1::text::regclass::oid) "           \
+	"AND tgenabled <> 'R'"
 #define TREE_SQL                                                                             \
 	"WITH tree (id) AS (SELECT $1::text::regclass UNION "                                \
 	"SELECT relid FROM pg_partition_tree($1::text::regclass)), "                         \
@@ -49,16 +54,20 @@ static const char traits_sql[] = TREE_SQL
 	"JOIN pg_proc p ON p.oid = called[1]::oid WHERE provolatile <> 'i'))"
 	") AS unsteady (name) ON true";
 
-/*
- * In tgtype, 7 means BEFORE INSERT for each row. 4, 16 and 8 are the kinds of writes. Each
- * exec runs this, and the hash tables of TREE_SQL would cost more than the search.
- */
+/* In tgtype, 7 means BEFORE INSERT for each row. 4, 16 and 8 are the kinds of writes. */
 const char adopted_triggers_sql[] =
 	"SELECT count(*) > 0, count(*) FILTER (WHERE tgtype & 7 = 7) > 0, "
 	"coalesce(bit_or(tgtype) FILTER (WHERE tgtype & 1 = 0 "
-	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM pg_trigger "
-	"WHERE tgrelid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree($1::text::regclass)) "
-	"|| $1::text::regclass::oid) AND tgenabled <> 'R' AND " FIRES_SQL;
+	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM " TRIGGERS_SQL
+	" AND " FIRES_SQL;
+
+/* A foreign key acts on its children through internal triggers of the parent. */
+const char adopted_effects_sql[] =
+	"SELECT " FIRES_SQL " FROM " TRIGGERS_SQL " AND (" FIRES_SQL
+	" OR tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_upd' "
+	"OR tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_del' AND EXISTS (SELECT "
+	"FROM pg_trigger k WHERE k.tgrelid = t.tgconstrrelid AND NOT k.tgisinternal)) "
+	"ORDER BY 1 DESC";
 
 /* A function's text without strings, comments, and words that only look like statements. */
 #define CODE_SQL                                                                             \
@@ -72,6 +81,7 @@ struct search {
 	const char *name;        /* a pattern: its first group, or all of it, is a name */
 	const char *volatility;  /* a condition on the functions that names lead to */
 	const char *words;       /* a pattern for what is searched */
+	const char *relation;    /* a literal: reaching this table counts, too; may be NULL */
 };
 
 /* A function in another language may do anything, except in some known modules. */
@@ -88,7 +98,8 @@ struct search {
 	"reached (id) AS ((%s) UNION SELECT names.id FROM reached JOIN texts USING (id), "      \
 	"regexp_matches(lower(code), '%s', 'g') AS m, names WHERE word = btrim(m[1], '\"')) "   \
 	"SELECT EXISTS (SELECT FROM texts WHERE id = ANY (ARRAY(TABLE reached)) "               \
-	"AND code ~* '\\m(execute|%s)\\M')"
+	"AND code ~* '\\m(execute|%s)\\M') "                                                    \
+	"OR EXISTS (SELECT FROM reached WHERE id = %s::regclass)"
 
 /* The texts of a table are its triggers, defaults, rules, partitions and cascades. */
 static const char table_texts_sql[] =
@@ -116,7 +127,8 @@ static int search_run(struct driver_session *s, const struct driver_view *view,
 		text = cell_arena_printf(cell_arena(s->call), SEARCH_FORMAT,
 					 search->table_texts, search->volatility,
 					 *search->table_texts ? "true" : "false",
-					 search->start, search->name, search->words);
+					 search->start, search->name, search->words,
+					 search->relation ?: "NULL");
 	if (!text)
 		return cell_refuse(s->call, -ENOMEM, "a statement");
 	r = pg_do(s->call, s->connection, text, &relation, 1, &result);
@@ -162,15 +174,32 @@ static int triggers_may_act(struct driver_session *s, const struct driver_view *
 	return search_run(s, view, &search, ret);
 }
 
+/* A search from a table through all that its writes may run. */
+static struct search search_of_writes(const char *words)
+{
+	return (struct search){ .start = "SELECT $1::text::regclass::oid",
+				.table_texts = table_texts_sql,
+				.name = "\"[^\"]+\"|\\w+",
+				.volatility = "<> 'i'",
+				.words = words };
+}
+
 int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 		    const char *words, bool *ret)
 {
-	const struct search search = { .start = "SELECT $1::text::regclass::oid",
-				       .table_texts = table_texts_sql,
-				       .name = "\"[^\"]+\"|\\w+",
-				       .volatility = "<> 'i'",
-				       .words = words };
+	const struct search search = search_of_writes(words);
 
+	return search_run(s, view, &search, ret);
+}
+
+int adopted_reaches_table(struct driver_session *s, const struct driver_view *view,
+			  const struct driver_view *other, bool *ret)
+{
+	struct search search = search_of_writes("execute");
+
+	search.relation = sql_literal(other->relation, cell_arena(s->call));
+	if (!search.relation)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
 	return search_run(s, view, &search, ret);
 }
 

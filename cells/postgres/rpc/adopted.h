@@ -12,6 +12,11 @@ driver_traits_fn adopted_traits;
 
 /* Its first column says whether the relation $1 has triggers of its owner. */
 extern const char adopted_triggers_sql[];
+/*
+ * It gives rows if a write to the relation $1 may change other rows, apart from Cell's own
+ * cascades. The first row says whether the relation has triggers of its owner.
+ */
+extern const char adopted_effects_sql[];
 /* Whether an AFTER trigger of a row may read a table on EVENTS; see exec.h. Waits. */
 int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,
 			      unsigned events, bool *ret);
@@ -25,6 +30,9 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
  */
 int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 		    const char *words, bool *ret);
+/* The same for code or a cascade that may reach the table OTHER. */
+int adopted_reaches_table(struct driver_session *s, const struct driver_view *view,
+			  const struct driver_view *other, bool *ret);
 
 /* Before the transaction: read which columns are guarded, if the commit needs that. Waits. */
 int adopted_prepare(struct committing *c);

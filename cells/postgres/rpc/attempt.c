@@ -20,6 +20,16 @@
 
 /* ---- the writes ---- */
 
+static int take_effects(struct committing *c, size_t table, const struct pg_result *result)
+{
+	if (!pg_rows(result))
+		return 0;
+	c->changes_others = true;
+	if (pg_integer(result, 0, 0) && exec_assumes_plain(c, table))
+		return exec_refuse_new_trigger(c, c->commit->views[table]);
+	return 0;
+}
+
 /* TRIP has run. Begin the next one with the writes whose rows it has read. */
 static int take_trip(struct committing *c, struct trip *trip,
 		     const struct pg_result *const *results)
@@ -27,7 +37,7 @@ static int take_trip(struct committing *c, struct trip *trip,
 	const struct trip done = *trip;
 	int r = 0;
 
-	trip->n = 0;
+	trip->n = trip->n_stale = 0;
 	/* The answers live until the next trip, and adding to it does not touch them. */
 	for (size_t i = 0; !r && i < done.n; i++) {
 		const struct step *step = &done.steps[i];
@@ -37,9 +47,11 @@ static int take_trip(struct committing *c, struct trip *trip,
 					    &(struct trip_answer){
 						    .result = results[i],
 						    .n_rows = pg_rows(results[i]) });
-		if (step->kind == STEP_TRIGGERS && pg_integer(results[i], 0, 0))
-			r = exec_refuse_new_trigger(c, c->commit->views[step->index]);
-		if (step->kind == STEP_ROW)
+		if (step->kind == STEP_EFFECTS)
+			r = take_effects(c, step->index, results[i]);
+		if (step->kind == STEP_ROW_AHEAD && c->changes_others)
+			trip->n_stale++;
+		else if (step->kind == STEP_ROW || step->kind == STEP_ROW_AHEAD)
 			r = trip_add_write(c, trip, step->index, results[i]);
 		if (step->kind == STEP_LIMITS) {
 			r = limits_check(c->call, c->commit->views[step->index], results[i]);
@@ -109,6 +121,7 @@ static int send_writes(struct committing *c, struct trip *trip)
 			r = take_trip(c, trip, results);
 		if (r)
 			return r;
+		at -= trip->n_stale;
 		if (at == c->in->n_writes && !trip->n)
 			return add_changes(c, trip);
 		if (c->in->n_writes <= TRIP_MAX / 2)
@@ -138,27 +151,29 @@ static bool gets_values(const struct committing *c, size_t table)
 }
 
 /*
- * Ask for the limits of the tables that get values, and for the triggers that the program
- * does not expect. Run each trip that is full.
+ * Ask for the limits of the tables that get values, and for the triggers that matter. Run
+ * each trip that is full.
  */
 static int add_checks(struct committing *c, struct trip *trip)
 {
-	for (size_t t = 0; t < c->in->n_tables; t++) {
+	const bool reorders = reorder_is_needed(c);
+
+	for (size_t t = 0; t < c->commit->n_views; t++) {
 		const struct driver_view *view = c->commit->views[t];
 		const struct pg_value relation = pg_text_value(view->relation);
 		const bool has_limits = limits_matter(view) && gets_values(c, t);
-		const bool is_plain = exec_assumes_plain(c, t);
+		const bool needs_effects =
+			reorders || exec_assumes_plain(c, t) || trip_may_read_ahead(c, t);
 		const struct pg_result *const *results;
 		const char *text;
 		int r = 0;
 
-		if ((has_limits || is_plain) && trip->n >= TRIP_MAX)
+		if ((has_limits || needs_effects) && trip->n >= TRIP_MAX)
 			r = trip_run(c, trip, &results) ?: take_trip(c, trip, results);
 		if (r)
 			return r;
-		if (is_plain)
-			trip_add(c, trip, STEP_TRIGGERS, t, adopted_triggers_sql, &relation,
-				 1);
+		if (needs_effects)
+			trip_add(c, trip, STEP_EFFECTS, t, adopted_effects_sql, &relation, 1);
 		if (!has_limits)
 			continue;
 		text = limits_text(view, cell_arena(c->call));

@@ -1,11 +1,15 @@
 /* The life of a hold, and the requests that use it. */
 #include "hold.h"
 
+#include "adopted.h"
+
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/outbox.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* Health names a hold of this age. */
 #define LONG_MS 5000
@@ -121,21 +125,48 @@ void hold_give(struct hold *hold)
 	hold_unref(hold);
 }
 
-/* A get or a scan needs them only if some are to its table. */
-static bool needs_postponed(const struct hold *hold, const struct query_request *in)
+static bool has_postponed(const struct hold *hold, size_t table)
 {
-	const struct table_table_ref *table;
-
-	if (in->origin->leaves_out_own)
-		return false;
-	if (!driver_trial_is_read(in))
-		return true;
-	table = in->get ? in->get->table : in->scan->table;
-	for (size_t i = 0; table && i < hold->now.n_postponed; i++)
-		if (hold->postponed[i].table < in->n_tables &&
-		    in->tables[hold->postponed[i].table].version == table->version)
+	for (size_t i = 0; i < hold->now.n_postponed; i++)
+		if (hold->postponed[i].table == table)
 			return true;
 	return false;
+}
+
+static int write_may_change(struct cell_call *call, struct postgres *postgres,
+			    const struct table_table_ref *written,
+			    const struct table_table_ref *read, bool *ret)
+{
+	cell_cleanup(driver_close) struct driver_session s = { .call = call,
+							       .driver = &postgres->driver };
+	cell_cleanup(driver_view_unrefp) struct driver_view *from = NULL;
+	cell_cleanup(driver_view_unrefp) struct driver_view *to = NULL;
+	int r;
+
+	*ret = written->version == read->version;
+	if (*ret || strcmp(written->name, OUTBOX_TABLE) == 0)
+		return 0;
+	r = driver_open(&s) ?: driver_view_find(&s, written, &from);
+	if (!r)
+		r = driver_view_find(&s, read, &to);
+	return r ?: adopted_reaches_table(&s, from, to, ret);
+}
+
+/* A get or a scan needs them only if they, or their triggers, may change its table. */
+static int needs_postponed(struct cell_call *call, const struct hold *hold,
+			   const struct query_request *in, bool *ret)
+{
+	const struct table_table_ref *read;
+	int r = 0;
+
+	*ret = !in->origin->leaves_out_own && !driver_trial_is_read(in);
+	if (*ret || in->origin->leaves_out_own)
+		return 0;
+	read = in->get ? in->get->table : in->scan->table;
+	for (size_t t = 0; !r && !*ret && read && t < in->n_tables; t++)
+		if (has_postponed(hold, t))
+			r = write_may_change(call, hold->postgres, &in->tables[t], read, ret);
+	return r;
 }
 
 static int request_run(struct cell_call *call, struct postgres *postgres, struct hold *hold,
@@ -150,8 +181,13 @@ static int request_run(struct cell_call *call, struct postgres *postgres, struct
 	if (held && (!hold->session || hold->now.position != in->origin->position))
 		return refuse_lost(call);
 	if (held) {
+		bool is_needed;
+		const int r = needs_postponed(call, hold, in, &is_needed);
+
+		if (r)
+			return r;
 		joined.writes = hold->postponed;
-		joined.n_writes = needs_postponed(hold, in) ? hold->now.n_postponed : 0;
+		joined.n_writes = is_needed ? hold->now.n_postponed : 0;
 	}
 	writes = driver_query_writes(&request);
 	if (!hold->session) {

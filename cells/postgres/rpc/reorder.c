@@ -275,6 +275,12 @@ static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *vi
 	return r;
 }
 
+static int txn_changes_others(struct driver_txn *txn, bool *ret)
+{
+	*ret = of_txn(txn)->c->changes_others;
+	return 0;
+}
+
 /* ---- the whole ---- */
 
 /* A trigger has logged a parked row twice. Join the first two lines of each such row. */
@@ -311,7 +317,8 @@ int reorder_run(struct committing *c)
 	it->txn = (struct driver_txn){ .commit = &it->newest,
 				       .get = txn_get,
 				       .scan = txn_scan,
-				       .has_triggers = txn_has_triggers };
+				       .has_triggers = txn_has_triggers,
+				       .changes_others = txn_changes_others };
 	it->engine = (struct net_engine){ .txn = &it->txn,
 					  .step = step_add,
 					  .send = steps_send,

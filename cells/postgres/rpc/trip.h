@@ -13,14 +13,17 @@ enum step_kind {
 	STEP_OTHER,
 	STEP_READ,
 	STEP_ROW,
+	STEP_ROW_AHEAD, /* read before the write in front of it is made */
 	STEP_WRITE,
 	STEP_LIMITS,
-	STEP_TRIGGERS,
+	STEP_EFFECTS,
 	STEP_ID,
 };
 
 struct trip {
 	size_t n;
+	size_t n_stale; /* of the last trip's STEP_ROW_AHEAD: their writes must be added again
+			 */
 	struct step {
 		enum step_kind kind;
 		size_t index;
@@ -52,6 +55,8 @@ int trip_explain_read(struct committing *c, size_t index);
 
 /* ---- trip_write.c ---- */
 
+/* Whether a row may be read before an earlier write to the table TABLE is made. */
+bool trip_may_read_ahead(const struct committing *c, size_t table);
 /* Fill TRIP with writes from *AT on. One that needs its row ends it. */
 int trip_add_writes(struct committing *c, struct trip *trip, size_t *at);
 /* Add the write INDEX. FOUND is the answer to its STEP_ROW, or NULL. */

@@ -375,9 +375,31 @@ static bool needs_row(const struct committing *c, size_t index)
 	return c->in->writes[index].kind == TABLE_WRITE_KIND_INCREMENT;
 }
 
+bool trip_may_read_ahead(const struct committing *c, size_t table)
+{
+	if (c->commit->views[table]->is_adopted)
+		return false;
+	for (size_t i = 0; i < c->in->n_writes; i++)
+		if (c->in->writes[i].table == table && needs_row(c, i) && needs_row(c, i + 1))
+			return true;
+	return false;
+}
+
+/* Whether WRITE leaves the row of LATER alone, unless its table has triggers. */
+static bool is_apart(const struct driver_write *write, const struct driver_write *later)
+{
+	const struct driver_view *view = write->view;
+
+	if (view == later->view)
+		return driver_key_compare(view->schema->keys, write->values, later->values) !=
+		       0;
+	return write->told->kind == TABLE_WRITE_KIND_INCREMENT && !view->is_adopted &&
+	       strcmp(view->relation, later->view->relation) != 0;
+}
+
 /*
  * Whether the write INDEX may read its row before those from FIRST on have written
- * theirs. In an adopted table, other keys may mean the same row, and triggers may change it.
+ * theirs. In an adopted table, other keys may mean the same row.
  */
 static bool is_independent(const struct committing *c, size_t first, size_t index)
 {
@@ -385,6 +407,8 @@ static bool is_independent(const struct committing *c, size_t first, size_t inde
 	const struct driver_view *view = writes[index].view;
 	const struct schema_key *key = &view->schema->keys[0];
 
+	if (c->changes_others || view->is_adopted || exec_excluded_of(&writes[index]).len)
+		return false;
 	for (size_t i = 0; i < key->n; i++) {
 		const struct table_column *told = view->columns[key->columns[i]].told;
 
@@ -392,32 +416,33 @@ static bool is_independent(const struct committing *c, size_t first, size_t inde
 			return false;
 	}
 	for (size_t i = first; i < index; i++)
-		if (writes[i].view != view ||
-		    driver_key_compare(key, writes[i].values, writes[index].values) == 0)
+		if (!is_apart(&writes[i], &writes[index]))
 			return false;
-	return !view->is_adopted;
+	return true;
 }
 
 /* Ask for the rows of such writes from *AT on. The next trip writes them. */
 static int add_rows(struct committing *c, struct trip *trip, size_t *at)
 {
-	const struct driver_view *view = c->commit->writes[*at].view;
-	const struct schema_key *key = &view->schema->keys[0];
-	/* Only an adopted table is located, and its rows come one by one. */
-	const char *text = sql_get(hold_locate(c->s, view, c->commit->writes[*at].values),
-				   key, cell_arena(c->call));
 	const size_t first = *at;
+	const char *text = NULL;
 
-	if (!text)
-		return no_memory(slot(c), "a statement");
 	do {
+		const struct driver_write *write = &c->commit->writes[*at];
+		const struct schema_key *key = &write->view->schema->keys[0];
+		const enum step_kind kind = *at == first ? STEP_ROW : STEP_ROW_AHEAD;
 		struct pg_value *parameters;
-		const int r = rows_key(c->call, view, key, c->commit->writes[*at].values,
-				       &parameters);
+		const int r = rows_key(c->call, write->view, key, write->values, &parameters);
 
 		if (r)
 			return r;
-		trip_add(c, trip, STEP_ROW, (*at)++, text, parameters, key->n);
+		/* Only an adopted table is located, and its rows come one by one. */
+		if (*at == first || write->view != write[-1].view)
+			text = sql_get(hold_locate(c->s, write->view, write->values), key,
+				       cell_arena(c->call));
+		if (!text)
+			return no_memory(slot(c), "a statement");
+		trip_add(c, trip, kind, (*at)++, text, parameters, key->n);
 	} while (trip->n < TRIP_MAX / 2 && needs_row(c, *at) && !whole_may_begin(c, *at) &&
 		 is_independent(c, first, *at));
 	return 0;

@@ -54,6 +54,19 @@ static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *vi
 	return query_has_triggers(db_of(txn, view), view, ret);
 }
 
+static int txn_changes_others(struct driver_txn *txn, bool *ret)
+{
+	struct db *db = db_of(txn, txn->commit->writes[0].view);
+	struct db_result found;
+	const int r =
+		db_run(db,
+		       "SELECT EXISTS (SELECT * FROM sqlite_schema WHERE type = 'trigger')",
+		       DB_NO_ARGS, &found);
+
+	*ret = !r && found.rows[0][0].integer;
+	return r;
+}
+
 static int txn_sees_updates(struct driver_txn *txn, const struct driver_view *view, bool *ret)
 {
 	return query_sees_updates(db_of(txn, view), view, ret);
@@ -368,6 +381,7 @@ int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
 			 .write = txn_write,
 			 .has_triggers = txn_has_triggers,
 			 .sees_updates = txn_sees_updates,
+			 .changes_others = txn_changes_others,
 			 .check_query = txn_check_query },
 	};
 	int r;

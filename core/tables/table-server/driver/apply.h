@@ -15,11 +15,15 @@ struct net_row {
 	const struct driver_write *write; /* its last one, or NULL */
 	const struct value *last;         /* AFTER, before it was deleted */
 	size_t turn; /* of WRITE, from 1. With has_followed: see turn_inherit() */
+	size_t base; /* the index of its last write of a whole row, or else of its first write
+		      */
+	size_t n_steps_seen; /* `n_steps` when it was read */
 	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
 	bool was_deleted;
 	bool has_expired;
 	bool is_cascaded;
 	bool has_followed; /* a cascade has deleted it */
+	bool is_cleared;   /* one has set its reference to NULL */
 };
 
 struct net_rows {
@@ -43,7 +47,11 @@ struct applying {
 	struct net_entry **buckets;
 	size_t n_buckets, n_entries;
 	const struct driver_view *plain; /* the last one that was found to have no triggers */
-	unsigned last_candidate;         /* that has served for parking */
+	size_t n_steps;                  /* writes that the engine has got */
+	size_t last_adopted; /* the turn of the last write to such a table; 0 = there is none
+			      */
+	bool knows_effects, changes_others; /* for net_may_be_stale() */
+	unsigned last_candidate;            /* that has served for parking */
 };
 
 static inline bool apply_has_server(const struct applying *a)
@@ -61,6 +69,12 @@ void apply_violate(struct driver_commit *commit, enum table_violation_kind kind,
 /* CELL_ALREADY_EXISTS: another row has the KEY of ROW. */
 int apply_refuse_taken(struct driver_commit *commit, const struct driver_view *view,
 		       const struct value *row, const struct schema_key *key);
+
+/* ---- net.c ---- */
+
+/* The values that WRITE makes of ROW as it is so far. */
+int net_values_make(struct applying *a, const struct driver_write *write,
+		    const struct net_row *row, struct value **ret);
 
 /* ---- net_rows.c: finds rows by their keys, unique values and references ---- */
 
@@ -89,6 +103,18 @@ int net_change(struct applying *a, struct net_row *row, struct value *after);
 int net_check_memory(const struct applying *a);
 /* Searches find none of the rows so far. */
 void net_forget(struct applying *a);
+
+/* ---- net_rebase.c: rows that the owner's triggers change during the commit ---- */
+
+/* Whether the owner has put a trigger on VIEW. */
+int net_has_triggers(struct applying *a, const struct driver_view *view, bool *ret);
+/* Whether storing one row of this commit may change another. */
+int net_may_be_stale(struct applying *a, bool *ret);
+/*
+ * ROW is about to be stored. If a trigger has changed it since it was read, make its writes
+ * anew. CELL_FAILED_PRECONDITION if their order against the trigger is lost.
+ */
+int net_rebase(struct applying *a, struct net_row *row);
 
 /* ---- net_order.c ---- */
 

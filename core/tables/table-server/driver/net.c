@@ -164,8 +164,8 @@ static int verbatim_merge(const struct driver_env *env, const struct net_row *ro
 	return r;
 }
 
-static int values_make(struct applying *a, const struct driver_write *write,
-		       const struct net_row *row, struct value **ret)
+int net_values_make(struct applying *a, const struct driver_write *write,
+		    const struct net_row *row, struct value **ret)
 {
 	const struct schema *schema = row->view->schema;
 	bool is_increment = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
@@ -230,14 +230,9 @@ static bool has_pending_cascade(const struct applying *a)
 static int earlier_store(struct applying *a, size_t index, struct net_row **row)
 {
 	const struct driver_write *write = &a->commit->writes[index];
-	bool has_triggers = false;
-	int r;
+	bool has_triggers;
+	const int r = net_has_triggers(a, write->view, &has_triggers);
 
-	if (!a->txn->has_triggers || write->view == a->plain)
-		return 0;
-	r = a->txn->has_triggers(a->txn, write->view, &has_triggers);
-	if (!has_triggers)
-		a->plain = write->view;
 	if (r || !has_triggers)
 		return r;
 	/* A parent that comes back keeps its children. */
@@ -251,6 +246,22 @@ static int earlier_store(struct applying *a, size_t index, struct net_row **row)
 	return settle(a, index) ?: row_of(a, write, row);
 }
 
+/* The engine lacks *ROW. But a trigger of a write that is not stored yet may make it. */
+static int missing_await(struct applying *a, size_t index, struct net_row **row)
+{
+	const struct driver_write *write = &a->commit->writes[index];
+	bool may_be_stale;
+	int r;
+
+	if (write->told->kind <= TABLE_WRITE_KIND_INSERT ||
+	    a->n_changed_stored == a->changed.n || has_pending_cascade(a))
+		return 0;
+	r = net_may_be_stale(a, &may_be_stale);
+	if (r || !may_be_stale)
+		return r;
+	return settle(a, index) ?: row_of(a, write, row);
+}
+
 /* The key of WRITE is taken by ROW. But the owner's triggers see the new row before that. */
 static int duplicate_try(struct applying *a, const struct driver_write *write,
 			 const struct net_row *row)
@@ -260,7 +271,7 @@ static int duplicate_try(struct applying *a, const struct driver_write *write,
 
 	if (!write_has_flag(write->told, WRITE_FLAG_TRIGGERED, 0))
 		return 0;
-	r = values_make(a, write, row, &step.after) ?: a->engine->step(a->engine, &step);
+	r = net_values_make(a, write, row, &step.after) ?: a->engine->step(a->engine, &step);
 	if (r || !a->engine->send)
 		return r;
 	return a->engine->send(a->engine);
@@ -277,6 +288,8 @@ static int write_make(struct applying *a, size_t index)
 
 	if (!r && row->state == NET_CHANGED)
 		r = earlier_store(a, index, &row);
+	else if (!r && !row->after)
+		r = missing_await(a, index, &row);
 	if (r)
 		return r;
 	/* The server may have a row that has expired. */
@@ -292,10 +305,12 @@ static int write_make(struct applying *a, size_t index)
 			       ?: apply_refuse_taken(a->commit, row->view, row->after,
 						     &schema->keys[0]);
 	if (!driver_write_deletes(write))
-		r = values_make(a, write, row, &values);
+		r = net_values_make(a, write, row, &values);
 	if (r)
 		return r;
 	a->written[index] = row;
+	if (!row->write || kind != TABLE_WRITE_KIND_INCREMENT)
+		row->base = index;
 	row->write = write;
 	row->turn = index + 1;
 	if (!values && !a->first_deletion)
@@ -347,7 +362,7 @@ static int proposed_try(struct applying *a, const struct driver_write *write)
 {
 	const struct net_row none = { .view = write->view };
 	struct net_step step = { .view = write->view, .write = write };
-	const int r = values_make(a, write, &none, &step.after)
+	const int r = net_values_make(a, write, &none, &step.after)
 			      ?: a->engine->step(a->engine, &step);
 
 	if (r != CELL_ALREADY_EXISTS)
@@ -365,6 +380,8 @@ static int write_adopted(struct applying *a, size_t index)
 		r = settle(a, index);
 	if (r)
 		return r;
+	a->last_adopted = index + 1;
+	a->n_steps++;
 	if (apply_has_server(a))
 		return a->engine->pass(a->engine, write);
 	if (a->commit->is_trial && write_has_flag(write->told, WRITE_FLAG_PROPOSED, 0))

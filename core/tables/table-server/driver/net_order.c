@@ -32,6 +32,7 @@ int net_store(struct applying *a, struct net_row *row)
 	row->stored = row->after;
 	if (!step.stored && !step.after)
 		return 0;
+	a->n_steps++;
 	return a->engine->step(a->engine, &step) ?: net_check_memory(a);
 }
 
@@ -163,7 +164,7 @@ static int row_place(struct applying *a, struct net_row *first)
 		}
 		o.top = o.top->below;
 		if (row->state == NET_WAITING)
-			r = room_make(a, row) ?: net_store(a, row);
+			r = net_rebase(a, row) ?: room_make(a, row) ?: net_store(a, row);
 	}
 	return r;
 }

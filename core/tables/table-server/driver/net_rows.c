@@ -167,7 +167,12 @@ int net_add(struct applying *a, const struct driver_view *view, const struct val
 	if (!row)
 		return no_memory(a->env->err, "a row of %s", view->name);
 	*row = (struct net_row){
-		.view = view, .key = key, .before = stored, .stored = stored, .after = stored
+		.view = view,
+		.key = key,
+		.before = stored,
+		.stored = stored,
+		.after = stored,
+		.n_steps_seen = a->n_steps,
 	};
 	*ret = row;
 	if (view->is_adopted)

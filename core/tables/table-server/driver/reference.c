@@ -257,6 +257,7 @@ static int child_follow(struct applying *a, const struct link *link, struct net_
 	if (!values)
 		return no_memory(a->env->err, "a row of %s", row->view->name);
 	values[link->column] = (struct value){ .kind = VALUE_NULL };
+	row->is_cleared = true;
 	return row_finish(schema, values, false, &a->commit->moment, a->env->arena,
 			  a->env->err)
 		       ?: net_change(a, row, values);

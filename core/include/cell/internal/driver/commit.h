@@ -104,6 +104,8 @@ struct driver_txn {
 	/* May be NULL. Whether one of those fires on an update. */
 	int (*sees_updates)(struct driver_txn *txn, const struct driver_view *view,
 			    bool *ret);
+	/* With has_triggers. False if no write of the commit can fire any trigger. */
+	int (*changes_others)(struct driver_txn *txn, bool *ret);
 	/* May be NULL. CELL_ABORTED unless RANGE's query still gives its mark. */
 	int (*check_query)(struct driver_txn *txn, const struct driver_range *range);
 };

@@ -1,0 +1,167 @@
+/*
+ * A commit reads its rows first, and stores them later. In between, a trigger of one row may
+ * change another. Storing that one as it was computed would undo the trigger's work. Pure.
+ */
+#include "apply.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
+#include <cell/internal/table/value_decimal.h>
+
+int net_has_triggers(struct applying *a, const struct driver_view *view, bool *ret)
+{
+	int r;
+
+	*ret = false;
+	if (!a->txn->has_triggers || view == a->plain)
+		return 0;
+	r = a->txn->has_triggers(a->txn, view, ret);
+	if (!r && !*ret)
+		a->plain = view;
+	return r;
+}
+
+int net_may_be_stale(struct applying *a, bool *ret)
+{
+	int r = 0;
+
+	if (!a->knows_effects && a->txn->changes_others)
+		r = a->txn->changes_others(a->txn, &a->changes_others);
+	a->knows_effects = true;
+	*ret = a->changes_others;
+	return r;
+}
+
+/* The index behind the last write of ROW. */
+static size_t writes_end(const struct applying *a, const struct net_row *row)
+{
+	return row->write ? (size_t)(row->write - a->commit->writes) + 1 : 0;
+}
+
+/* Whether all triggers so far belong to writes before those that decide on ROW. */
+static int follows_triggers(struct applying *a, const struct net_row *row, bool *ret)
+{
+	bool has_triggers = false;
+	int r = 0;
+
+	*ret = false;
+	if (!row->write || row->is_cleared || a->last_adopted > row->base)
+		return 0;
+	for (size_t i = row->base; !r && !has_triggers && i < writes_end(a, row); i++)
+		if (a->written[i] != row)
+			r = net_has_triggers(a, a->commit->writes[i].view, &has_triggers);
+	*ret = !has_triggers;
+	return r;
+}
+
+static int writes_repeat(struct applying *a, struct net_row *row, struct value *fresh)
+{
+	int r = 0;
+
+	row->after = fresh;
+	for (size_t i = row->base; !r && i < writes_end(a, row); i++)
+		if (a->written[i] == row)
+			r = net_values_make(a, &a->commit->writes[i], row, &row->after);
+	return r;
+}
+
+/* Whether the commit sets COLUMN of ROW, even if to the value that it had. */
+static bool is_written(const struct applying *a, const struct net_row *row, size_t column)
+{
+	const uint32_t number = row->view->columns[column].told->number;
+
+	for (size_t i = row->base; i < writes_end(a, row); i++) {
+		const struct table_write *write = a->commit->writes[i].told;
+
+		if (a->written[i] == row &&
+		    (write->kind != TABLE_WRITE_KIND_INCREMENT || patch_has(write, number)))
+			return true;
+	}
+	return !value_is_same(&row->stored[column], &row->after[column]);
+}
+
+static int refuse_changed(const struct applying *a, const struct net_row *row)
+{
+	const struct schema *schema = row->view->schema;
+
+	return cell_fail(a->env->err, CELL_FAILED_PRECONDITION,
+			 "a trigger changes %s with %s, and the transaction writes that row "
+			 "too: write it only after the rows that fire the trigger",
+			 row->view->name,
+			 row_key_print(schema, &schema->keys[0], row->stored, a->env->arena));
+}
+
+/* The order does not matter if the trigger has changed other columns than the commit. */
+static int columns_merge(struct applying *a, struct net_row *row, const struct value *fresh)
+{
+	const struct schema *schema = row->view->schema;
+	struct value *merged =
+		arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *merged);
+
+	if (!merged)
+		return no_memory(a->env->err, "a row of %s", row->view->name);
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		if (value_is_same(&row->stored[i], &fresh[i]))
+			continue;
+		if (is_written(a, row, i))
+			return refuse_changed(a, row);
+		merged[i] = fresh[i];
+	}
+	row->after = merged;
+	return row_finish(schema, merged, false, &a->commit->moment, a->env->arena,
+			  a->env->err);
+}
+
+static bool rows_are_same(const struct schema *schema, const struct value *a,
+			  const struct value *b)
+{
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (!value_is_same(&a[i], &b[i]))
+			return false;
+	return true;
+}
+
+/* The engine has FRESH in place of the row's `stored`. */
+static int row_rebase(struct applying *a, struct net_row *row, struct value *fresh)
+{
+	bool is_later;
+	int r = follows_triggers(a, row, &is_later);
+
+	if (r)
+		return r;
+	r = is_later ? writes_repeat(a, row, fresh) : columns_merge(a, row, fresh);
+	if (row->before == row->stored)
+		row->before = fresh;
+	row->stored = fresh;
+	return r;
+}
+
+int net_rebase(struct applying *a, struct net_row *row)
+{
+	const struct driver_view *view = row->view;
+	struct driver_row fresh = { 0 };
+	bool may_be_stale;
+	int r;
+
+	if (!row->stored || !row->after || row->was_deleted ||
+	    row->n_steps_seen == a->n_steps)
+		return 0;
+	r = net_may_be_stale(a, &may_be_stale);
+	if (r || !may_be_stale)
+		return r;
+	r = a->txn->get(a->txn, view, &view->schema->keys[0], row->stored, &fresh);
+	if (r)
+		return r;
+	if (!fresh.values && row->write)
+		return refuse_changed(a, row);
+	/* A trigger has deleted a child that only a cascade would have changed. */
+	if (!fresh.values) {
+		row->stored = row->after = NULL;
+		return 0;
+	}
+	r = driver_row_unseal(a->env, view, fresh.values, &fresh.values);
+	if (r || rows_are_same(view->schema, row->stored, fresh.values))
+		return r;
+	return row_rebase(a, row, fresh.values);
+}

@@ -1,0 +1,140 @@
+#!/usr/bin/env bats
+# A trigger that its owner adds to a table of Cell's may count in another row.
+# shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# counters_build ENGINE [SETTING]: the setting is PostgreSQL's
+counters_build() {
+	engine_choose "$1"
+	[ "$1" != postgres ] || postgres_start "${@:2}"
+	cell -q run "$1"
+	sed "$to_engine" "$BATS_TEST_DIRNAME/counters.c" >shop.c
+	cellc $flags -o shop shop.c $libs
+}
+
+rows_reset() {
+	sql 'DELETE FROM line; DELETE FROM tally; INSERT INTO tally (id, n, other) VALUES (1, 0, 0), (2, 0, 0), (3, 0, 0);
+		INSERT INTO line (id, tally, n) VALUES (1, 2, 0), (3, 3, 0); UPDATE tally SET n = 0 WHERE id = 2'
+}
+
+# counts_are <LINES: each has the tally 2 after some steps in plain SQL, and those steps
+counts_are() {
+	local wanted steps got n_wrong=0
+	while read -r wanted steps; do
+		rows_reset
+		./shop $steps || true
+		got=$(sql 'SELECT n + other FROM tally WHERE id = 2')
+		[ "$got" != "$wanted" ] || continue
+		echo "$steps: $got, and not $wanted"
+		n_wrong=$((n_wrong + 1))
+	done
+	[ $n_wrong = 0 ]
+}
+
+adds() { echo "UPDATE tally SET n = n + $1 WHERE id = 2"; }
+
+# counts_check: the caller has `trigger NAME EVENT TABLE CONDITION STATEMENT`
+counts_check() {
+	trigger changed UPDATE line true "$(adds 100)"
+	trigger added INSERT line true "$(adds 1000)"
+	trigger removed DELETE line true "$(adds 10000)"
+	counts_are <<-TXT
+		101 I1 i2
+		101 E1 e2
+		101 I1 e2
+		1001 P2 i2
+		1001 P2 e2
+		1001 P2 u2
+		1001 i2 P2
+		0 P2 p2
+		1000 p2 P2
+		1002 m2 P2 m2
+		11002 D1 m2 P2 m2
+		10001 D1 i2
+		10001 D1 e2
+		10001 D1 u2
+		10001 i2 D1
+		10003 D1 i2 i1 i2 i2
+		11001 P2 D1 i2
+		11101 I1 P2 D1 i2
+		10001 i2 d3
+		10001 d3 i2
+	TXT
+
+	# These steps are made on the row as it was read, so the trigger's place among them is lost.
+	rows_reset
+	run ! ./shop D1 p2 P2 i2
+	[[ $output == *'a trigger changes tally with id 2, and the transaction writes that row too'* ]]
+	[ "$(sql 'SELECT count(*) FROM line')" = 2 ]
+
+	trigger made INSERT line 'new.id = 9' 'INSERT INTO tally (id, n, other) VALUES (9, 5, 0)'
+	rows_reset
+	./shop D1 P9 i9
+	[ "$(sql 'SELECT n FROM tally WHERE id = 9')" = 6 ]
+	rows_reset
+	./shop P9 d9
+	[ "$(sql 'SELECT count(*) FROM tally WHERE id = 9')" = 0 ]
+
+	trigger rolled UPDATE tally 'new.id = 1' "$(adds 10)"
+	counts_are <<-TXT
+		11 i1 i2
+		11 e1 e2
+		11 i1 e2
+		11 i1 u2
+		11 p1 i2
+		12 i2 i1 i2
+		12 u2 i1 u2
+		1002 i2 P2 i2
+		10011 D1 i1 i2
+	TXT
+}
+
+@test "a transaction loses nothing that a trigger of PostgreSQL has counted" {
+	counters_build postgres
+	trigger() {
+		sql "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $5; RETURN NULL; END';
+			CREATE TRIGGER $1 AFTER $2 ON $3 FOR EACH ROW WHEN ($4) EXECUTE FUNCTION $1()"
+	}
+	counts_check
+}
+
+@test "a transaction loses nothing that a trigger of SQLite has counted" {
+	counters_build sqlite
+	sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
+	trigger() { sql "CREATE TRIGGER $1 AFTER $2 ON $3 WHEN $4 BEGIN $5; END"; }
+	counts_check
+}
+
+# statements_of STEP...: R for each row that the commit reads, and W for each that it writes
+statements_of() {
+	: >"$dir/pg.log"
+	./shop "$@"
+	grep -aoE 'BEGIN ISOLATION LEVEL SERIALIZABLE$|: SELECT xmin|: WITH was' "$dir/pg.log" |
+		sed -n '/BEGIN/,$ { s/.*xmin/R/p; s/.*was/W/p; }' | paste -sd ''
+}
+
+@test "PostgreSQL is asked for the rows of all sums at once, unless one may change another" {
+	counters_build postgres log_statement=all
+	rows_reset
+	[ "$(statements_of e1 E1 i2)" = RRRWWW ]
+
+	# The owner's own reference follows a changed sum.
+	sql 'DELETE FROM tally WHERE id > 1; UPDATE tally SET n = 7; INSERT INTO line VALUES (1, 1, 7);
+		ALTER TABLE tally ADD UNIQUE (n);
+		ALTER TABLE line ADD FOREIGN KEY (n) REFERENCES tally (n) ON UPDATE CASCADE DEFERRABLE INITIALLY DEFERRED;
+		INSERT INTO tally VALUES (2, 9, 0)'
+	./shop e1 I1
+	[ "$(sql 'SELECT n FROM line')" = 9 ]
+}

@@ -1,0 +1,65 @@
+/* counters STEP...: make the steps in one transaction. A step is a letter and an id. */
+#include <cell/cell.h>
+
+#include <stdlib.h>
+
+struct [[db::table]] tally {
+	[[db::key]] int64_t id;
+	[[db::counter]] int64_t n;
+	[[db::counter]] int64_t other;
+};
+
+struct [[db::table]] line {
+	[[db::key]] int64_t id;
+	[[db::ref("tally", on_delete = cascade)]] int64_t tally;
+	[[db::counter]] int64_t n;
+};
+
+[[db::exec("UPDATE tally SET n = n + 1 WHERE id = $1")]]
+int tally_add(struct cell_call *call, int64_t id);
+[[db::exec("UPDATE line SET n = n + 1 WHERE id = $1")]]
+int line_add(struct cell_call *call, int64_t id);
+
+static int get_and_update(struct cell_call *call, int64_t id)
+{
+	struct tally row;
+	const int err = tally_get(call, id, &row);
+
+	if (err)
+		return err;
+	row.n++;
+	return tally_update(call, &row);
+}
+
+static int step_make(struct cell_call *call, char verb, int64_t id)
+{
+	switch (verb) {
+	case 'i': return tally_increment_n(call, id, 1);
+	case 'm': return tally_increment_other(call, id, 1);
+	case 'e': return tally_add(call, id);
+	case 'u': return get_and_update(call, id);
+	case 'p': return tally_put(call, &(struct tally){ .id = id });
+	case 'd': return tally_delete(call, id);
+	case 'I': return line_increment_n(call, id, 1);
+	case 'E': return line_add(call, id);
+	case 'P': return line_insert(call, &(struct line){ .id = id, .tally = 2 });
+	case 'D': return line_delete(call, id);
+	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "no step '%c'", verb);
+	}
+}
+
+[[db::atomic]] static int steps_make(struct cell_call *call, char **steps)
+{
+	int err = 0;
+
+	for (; !err && *steps; steps++)
+		err = step_make(call, **steps, atoi(*steps + 1));
+	return err;
+}
+
+int main(int, char **argv)
+{
+	struct cell_call *call = cell_open("shop");
+
+	return cell_exit(call, steps_make(call, argv + 1));
+}
