@@ -83,8 +83,8 @@ core_pure=$(
 # Each layer of core may use only those before it. None uses the kernel.
 layers='runtime compiler tables shared commands'
 # The pure files of core/kernel/cellcore. Each may use only those before it.
-kernel_pure='quota supervise settings kernel link instance pulse rights request choice remote
-	route broker deployment permit boot shutdown step'
+kernel_pure='quota supervise settings kernel link instance pulse rights request choice node_data
+	remote route broker deployment permit boot shutdown step'
 reading_headers='dirent|ftw|fts|glob|ini|sys/inotify|cell/internal/file'
 reading_calls='(fd)?opendir|readdir.*|scandir.*|getdents.*|n?ftw.*|fts_.*|glob.*|inotify_.*|ini_.*|fopen.*|file_read.*|file_text|cell_manifest_(read|parse)'
 io_headers='sys/socket|sys/un|sys/epoll|sys/eventfd|sys/signalfd|sys/timerfd|sys/mman|sys/stat|sys/wait|sys/random|sys/time|netinet/.*|arpa/.*|netdb|net/.*|poll|unistd|fcntl|dirent|signal|time|spawn|pthread|threads|ev|lmdb|curl/.*|gnutls/.*|ngtcp2/.*'

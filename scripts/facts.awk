@@ -21,7 +21,7 @@ function define_all() {
 	define("cell", "status", "one", "stable preview")
 	define("cell", "preview-reason", "text")
 	define("cell", "reserved", "some", "name namespace grants verbs")
-	define("cell", "plain-state tables reads", "text")
+	define("cell", "node-data plain-state tables reads", "text")
 	define("cell", "plain-calls copy second-name", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
 	define("cell", "idle-timeout", "time")

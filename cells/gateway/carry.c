@@ -4,6 +4,7 @@
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/timer.h>
 #include <errno.h>
@@ -122,6 +123,16 @@ static void on_writable(struct ev_loop *, ev_io *io, int)
 		carried_free(carried);
 }
 
+static void replies_follow(struct carried *carried, const uint8_t *bytes, size_t len)
+{
+	const bool had_answer = carried->replies.has_answer;
+
+	filter_follow(&carried->replies, bytes, len);
+	if (!had_answer && carried->replies.has_answer &&
+	    facts_have_node_data(facts_shipped(carried->cell)))
+		cell_carried_answered(carried->gateway->call, carried->connection);
+}
+
 void carry_data(struct carried *carried, const uint8_t *bytes, size_t len)
 {
 	ssize_t n = 0;
@@ -129,7 +140,7 @@ void carry_data(struct carried *carried, const uint8_t *bytes, size_t len)
 	if (carried->state != CARRY_OPEN)
 		return;
 	if (carried->is_client)
-		filter_follow(&carried->replies, bytes, len);
+		replies_follow(carried, bytes, len);
 	if (!carried->out && !carried->is_deaf)
 		n = stream_send(carried, bytes, len);
 	if (n < 0)

@@ -163,6 +163,9 @@ void filter_follow(struct frame_filter *filter, const uint8_t *bytes, size_t len
 		frame_decode(&frame, header);
 		filter->frames++;
 		filter->body_left = frame.length;
+		if (frame.channel == CELL_CHANNEL_APP &&
+		    (frame.kind == FRAME_REPLY || frame.kind == FRAME_ITEM))
+			filter->has_answer = true;
 	}
 }
 

@@ -21,6 +21,7 @@ struct frame_filter {
 	uint32_t body_left;
 	uint32_t n_held;
 	uint8_t held[FRAME_HEADER_SIZE];
+	bool has_answer; /* filter_follow() has seen a reply or an item on the channel app */
 };
 
 /*

@@ -216,7 +216,7 @@ static void ask_resolver(struct daemon *daemon, struct kernel_request *request)
 					      .caller = caller ? caller->cell->name : "" };
 	struct cell_error err = { .code = CELL_UNAVAILABLE };
 
-	if (remote_seeks_namesake(&daemon->kernel, request))
+	if (request_seeks_namesake(&daemon->kernel, request))
 		(void)snprintf(name, sizeof name, "%s" NAMESAKE_SUFFIX, request->cell_name);
 	else
 		(void)snprintf(name, sizeof name, "%s%s%s", request->cell_name,

@@ -129,7 +129,7 @@ void daemon_init(struct daemon *daemon, const struct daemon_hooks *hooks)
 	daemon->listener = -1;
 	daemon->uid = geteuid();
 	kernel_init(&daemon->kernel, &daemon->conf, hooks->lookup, daemon);
-	daemon->kernel.has_tables = hooks->has_tables;
+	daemon->kernel.data_marks = hooks->data_marks;
 	daemon->kernel.is_traced = processes_is_traced;
 	list_init(&daemon->processes);
 	list_init(&daemon->dropped);

@@ -26,7 +26,7 @@ struct process;
 /* All that the daemon knows of the program around it. */
 struct daemon_hooks {
 	kernel_lookup_fn *lookup;   /* its userdata is the daemon */
-	kernel_has_tables_fn *has_tables; /* the same; may be NULL */
+	const struct kernel_data_marks *data_marks; /* the same; may be NULL */
 	const struct order *orders; /* more orders of the control protocol: rpc.h */
 	void (*on_accepted)(struct daemon *daemon, pid_t pid); /* at core.sock */
 	void (*on_closed)(struct process *process); /* a control connection has ended */

@@ -106,6 +106,7 @@ struct kernel_cell {
 	bool is_gone;      /* the file is gone; MANIFEST stays for the instances that run */
 	bool is_disabled;  /* starts for nobody */
 	bool is_held;      /* only because the node is a copy */
+	bool is_borrowed;  /* this node keeps to another's instance: node_data.h */
 	bool is_deployed;  /* it has `start = deployed`, and was deployed here */
 	/* The resolver has deployed it. MANIFEST and PATH are the newest revision's. */
 	bool has_deployment;
@@ -203,6 +204,9 @@ struct kernel_link {
 	struct quota *quota;
 	bool is_stream;
 	bool client_closed;
+	/* An answer on it ties this node to NODE's instance of that cell: node_data.h. */
+	const struct facts *borrowed; /* or NULL */
+	char node[SETTINGS_NODE_MAX + 1];
 };
 
 enum kernel_order { KERNEL_CONNECT, KERNEL_SPAWN, KERNEL_RETIRE };
@@ -307,13 +311,21 @@ static inline bool kernel_request_crosses(const struct kernel_request *request)
 
 /* Bring the manifest, path and marks of the cell NAME up to date. May change any cell. */
 typedef void kernel_lookup_fn(void *userdata, const char *name);
-/* Whether the shipped engine NAME has tables on this node. It need not be installed. */
-typedef bool kernel_has_tables_fn(void *userdata, const char *name);
+
+/* The marks behind node_data.h. CELL is a shipped one, and need not be installed. */
+struct kernel_data_marks {
+	bool (*is_here)(void *userdata, const struct facts *cell);
+	/* The node that this one keeps to; not set if there is none. 0, or an error. */
+	int (*lender_get)(void *userdata, const struct facts *cell, struct kernel_remote *ret,
+			  struct cell_error *err);
+	/* NODE has answered for CELL. The first such node is kept. A failure is logged. */
+	void (*lender_put)(void *userdata, const struct facts *cell, const char *node);
+};
 
 struct kernel {
 	const struct settings *conf;
 	kernel_lookup_fn *lookup;
-	kernel_has_tables_fn *has_tables; /* may be NULL */
+	const struct kernel_data_marks *data_marks; /* may be NULL */
 	void *userdata;
 	bool (*is_traced)(pid_t pid); /* whether a debugger is attached; may be NULL */
 

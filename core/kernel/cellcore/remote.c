@@ -2,10 +2,10 @@
 
 #include "choice.h"
 #include "link.h"
+#include "node_data.h"
 #include "request.h"
 
 #include <cell/internal/foreign.h>
-#include <cell/internal/namesake.h>
 #include <cell/internal/node.h>
 #include <string.h>
 
@@ -31,19 +31,6 @@ bool remote_may_ask(const struct kernel *kernel, const struct kernel_request *re
 {
 	return has_resolver(kernel, request) && !request->as_node[0] && !request->node[0] &&
 	       !request->instance_id && !request->was_resolved;
-}
-
-bool remote_seeks_namesake(const struct kernel *kernel, const struct kernel_request *request)
-{
-	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
-
-	if (request->wants_shipped || request->has_no_namesake || request->node[0] ||
-	    (cell && cell->has_deployment))
-		return false;
-	if (!cell || !kernel_cell_is_known(cell) || cell->origin.is_user)
-		return namesake_gets_calls(facts_shipped(request->cell_name));
-	/* An accepted socket is the shipped cell's own. */
-	return cell->origin.yields && request->stream < 0;
 }
 
 /* The part that REQUEST waits for; NULL if it waits for the resolver's answer. */
@@ -94,12 +81,65 @@ static void resolving_end(struct kernel *kernel, struct kernel_request *request)
 	request->deadline_ns = request->deadline_after_ns;
 }
 
+static void gateway_grant(struct kernel *kernel, struct kernel_request *request,
+			  struct kernel_instance *gateway, uint64_t now_ns)
+{
+	request_grant(kernel, request, gateway, now_ns);
+	if (request->outcome != KERNEL_GRANTED || request->node[0])
+		return;
+	request->link->borrowed = node_data_of(kernel, request);
+	memcpy(request->link->node, request->remote.node, sizeof request->link->node);
+}
+
+/* Hand the client to the gateway, which reports it if that node is unreachable. */
+static void connect_remote(struct kernel *kernel, struct kernel_request *request,
+			   const struct kernel_remote *remote, uint64_t now_ns)
+{
+	struct kernel_instance *gateway = kernel_ready(kernel, kernel->conf->gateway);
+
+	request->remote = *remote;
+	if (gateway && gateway->asker && link_has_room(gateway))
+		gateway_grant(kernel, request, gateway, now_ns);
+	else if (choice_stand_in(kernel, request, now_ns))
+		return;
+	else if (!gateway && part_comes(kernel, kernel->conf->gateway))
+		part_wait(kernel, request, now_ns + PART_WAIT_MS * MS);
+	else
+		request_refuse(kernel, request, CELL_UNAVAILABLE,
+			       "cell '%s' is on node %s, and %s", request->cell_name,
+			       remote->node,
+			       gateway ? "the gateway has no room for more connections"
+			       : kernel->conf->gateway[0] ? "the gateway is not running"
+							  : "this node has no gateway");
+}
+
+/* Whether this node keeps to one other for REQUEST's cell. REQUEST is then taken care of. */
+static bool connect_lender(struct kernel *kernel, struct kernel_request *request,
+			   uint64_t now_ns)
+{
+	const struct facts *cell = request->node[0] ? NULL : node_data_of(kernel, request);
+	struct kernel_remote lender = { 0 };
+
+	if (!cell)
+		return false;
+	if (kernel->data_marks->lender_get(kernel->userdata, cell, &lender, &request->err) <
+	    0) {
+		request_fail(kernel, request);
+		return true;
+	}
+	if (lender.is_set)
+		connect_remote(kernel, request, &lender, now_ns);
+	return lender.is_set;
+}
+
 void remote_ask(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
 	bool is_ready = kernel_ready(kernel, kernel->conf->resolver);
 	bool may_wait = request->is_pending ||
 			quota_check(request->quota, QUOTA_PENDING, 1, NULL) == 0;
 
+	if (connect_lender(kernel, request, now_ns))
+		return;
 	if ((!is_ready || !may_wait) && choice_stand_in(kernel, request, now_ns))
 		return;
 	if (!is_ready) {
@@ -119,28 +159,6 @@ void remote_ask(struct kernel *kernel, struct kernel_request *request, uint64_t 
 		request->outcome = KERNEL_ASK;
 		list_move(&kernel->outcomes, &request->in_outcomes);
 	}
-}
-
-/* Hand the client to the gateway, which reports it if that node is unreachable. */
-static void connect_remote(struct kernel *kernel, struct kernel_request *request,
-			   const struct kernel_remote *remote, uint64_t now_ns)
-{
-	struct kernel_instance *gateway = kernel_ready(kernel, kernel->conf->gateway);
-
-	request->remote = *remote;
-	if (gateway && gateway->asker && link_has_room(gateway))
-		request_grant(kernel, request, gateway, now_ns);
-	else if (choice_stand_in(kernel, request, now_ns))
-		return;
-	else if (!gateway && part_comes(kernel, kernel->conf->gateway))
-		part_wait(kernel, request, now_ns + PART_WAIT_MS * MS);
-	else
-		request_refuse(kernel, request, CELL_UNAVAILABLE,
-			       "cell '%s' is on node %s, and %s", request->cell_name,
-			       remote->node,
-			       gateway ? "the gateway has no room for more connections"
-			       : kernel->conf->gateway[0] ? "the gateway is not running"
-							  : "this node has no gateway");
 }
 
 /* The place that the asker has named. */
@@ -235,7 +253,7 @@ static struct kernel_request *found_nowhere(const struct kernel *kernel,
 	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
 	const bool is_users = cell && kernel_cell_is_known(cell) && cell->origin.is_user;
 
-	if (!is_users && remote_seeks_namesake(kernel, request))
+	if (!is_users && request_seeks_namesake(kernel, request))
 		request->has_no_namesake = true;
 	else
 		request->was_resolved = true;

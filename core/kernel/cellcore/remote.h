@@ -7,11 +7,9 @@
 #include "kernel.h"
 
 bool remote_may_ask(const struct kernel *kernel, const struct kernel_request *request);
-/* Whether the question about REQUEST is for a user's cell that has a shipped name. */
-bool remote_seeks_namesake(const struct kernel *kernel, const struct kernel_request *request);
 /* Whether the resolver runs, or is about to. */
 bool remote_resolver_is_up(struct kernel *kernel);
-/* Have the daemon ask the resolver where REQUEST's cell runs. */
+/* Have the daemon ask the resolver where REQUEST's cell runs, unless node_data.h says it. */
 void remote_ask(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns);
 /* Connect REQUEST to the other node or mesh that it names. */
 void remote_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns);

@@ -3,6 +3,7 @@
 #include "link.h"
 #include "pulse.h"
 
+#include <cell/internal/namesake.h>
 #include <errno.h>
 
 void request_finish(struct kernel *kernel, struct kernel_request *request,
@@ -52,6 +53,19 @@ void request_wait(struct kernel *kernel, struct kernel_request *request, struct 
 bool request_wants_stream(const struct kernel_request *request)
 {
 	return request->stream >= 0 || request->no_rings || kernel_request_crosses(request);
+}
+
+bool request_seeks_namesake(const struct kernel *kernel, const struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+
+	if (request->wants_shipped || request->has_no_namesake || request->node[0] ||
+	    (cell && cell->has_deployment))
+		return false;
+	if (!cell || !kernel_cell_is_known(cell) || cell->origin.is_user)
+		return namesake_gets_calls(facts_shipped(request->cell_name));
+	/* An accepted socket is the shipped cell's own. */
+	return cell->origin.yields && request->stream < 0;
 }
 
 void request_grant(struct kernel *kernel, struct kernel_request *request,

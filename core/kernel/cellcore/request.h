@@ -20,3 +20,6 @@ void request_grant(struct kernel *kernel, struct kernel_request *request,
 
 bool request_is_due(const struct kernel_request *request, uint64_t now_ns);
 bool request_wants_stream(const struct kernel_request *request);
+/* Whether the question about REQUEST is for a user's cell that has a shipped name. */
+bool request_seeks_namesake(const struct kernel *kernel,
+			    const struct kernel_request *request);

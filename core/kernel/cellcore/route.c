@@ -2,6 +2,7 @@
 
 #include "choice.h"
 #include "instance.h"
+#include "node_data.h"
 #include "remote.h"
 #include "request.h"
 #include "rights.h"
@@ -143,21 +144,6 @@ static void connect_deployed(struct kernel *kernel, struct kernel_request *reque
 			       cell->name, kernel->conf->node);
 }
 
-/* Another node's instance of such an engine would answer with other rows. */
-static bool has_tables_here(const struct kernel *kernel, const struct kernel_cell *cell)
-{
-	return !cell->origin.is_user && cell->origin.roles & ROLE_TABLE_KEEPER &&
-	       kernel->has_tables && kernel->has_tables(kernel->userdata, cell->name);
-}
-
-/* The same holds if the engine's package is gone, and its state has stayed. */
-static bool has_left_tables(const struct kernel *kernel, const struct kernel_request *request)
-{
-	return request->wants_shipped && !request->node[0] &&
-	       facts_have_role(facts_shipped(request->cell_name), ROLE_TABLE_KEEPER) &&
-	       kernel->has_tables && kernel->has_tables(kernel->userdata, request->cell_name);
-}
-
 /* No instance can take the request now: wait for one, start one, or refuse. */
 static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			  struct kernel_cell *cell, uint64_t now_ns)
@@ -197,7 +183,7 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 		request_refuse(kernel, request, CELL_UNAVAILABLE, "%s is not running",
 			       cell->name);
 	else if ((cell->manifest->is_singleton || kernel_cell_is_passive(kernel, cell)) &&
-		 remote_may_ask(kernel, request) && !has_tables_here(kernel, cell))
+		 remote_may_ask(kernel, request) && !node_data_is_here(kernel, request))
 		remote_ask(kernel, request, now_ns);
 	else if (cell->is_disabled)
 		route_refuse_disabled(kernel, request, cell, CELL_UNAVAILABLE);
@@ -207,9 +193,9 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			"%s does not run on %s, which starts it only when told to: `cell deploy %s "
 			"--node %s`",
 			cell->name, kernel->conf->node, cell->name, kernel->conf->node);
-	else if (kernel_cell_is_passive(kernel, cell) && has_tables_here(kernel, cell))
+	else if (kernel_cell_is_passive(kernel, cell) && node_data_is_here(kernel, request))
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
-			       "%s does not run here, but has tables on %s; `cell run %s` "
+			       "%s does not run here, but has data on %s; `cell run %s` "
 			       "starts it",
 			       cell->name, kernel->conf->node, cell->name);
 	else if (kernel_cell_is_passive(kernel, cell))
@@ -285,7 +271,7 @@ static bool resolver_chooses(struct kernel *kernel, const struct kernel_request 
 {
 	if (cell->has_deployment)
 		return true;
-	return cell->origin.yields && remote_seeks_namesake(kernel, request) &&
+	return cell->origin.yields && request_seeks_namesake(kernel, request) &&
 	       remote_resolver_is_up(kernel);
 }
 
@@ -300,10 +286,10 @@ void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64
 			request_refuse(kernel, request, CELL_UNAVAILABLE,
 				       "no instance of %s on %s takes this connection",
 				       request->cell_name, kernel->conf->node);
-	} else if (!is_known && has_left_tables(kernel, request)) {
+	} else if (!is_known && !request->node[0] && node_data_is_here(kernel, request)) {
 		request_refuse(
 			kernel, request, CELL_UNAVAILABLE,
-			"%s has tables on %s, but is not installed there; install it again",
+			"%s has data on %s, but is not installed there; install it again",
 			request->cell_name, kernel->conf->node);
 	} else if (remote_may_ask(kernel, request) &&
 		   (!is_known || resolver_chooses(kernel, request, cell))) {

@@ -2,6 +2,7 @@
 
 #include "info.h"
 #include "link.h"
+#include "node_data.h"
 #include "permit.h"
 #include "pulse.h"
 #include "spawn.h"
@@ -271,6 +272,16 @@ static int order_closed(struct order_call *call)
 	return 0;
 }
 
+static int order_answered(struct order_call *call)
+{
+	const struct core_closed_note *note = call->in;
+
+	for (size_t i = 0; i < note->n_connections; i++)
+		node_data_answered(&call->daemon->kernel, &call->process->asker,
+				   note->connections[i]);
+	return 0;
+}
+
 static int order_unanswered(struct order_call *call)
 {
 	const struct core_closed_note *note = call->in;
@@ -476,6 +487,7 @@ const struct order kernel_orders[] = {
 	{ "Connect", order_connect, ORDER_WELCOME },
 	{ "Closed", order_closed, ORDER_WELCOME },
 	{ "Unanswered", order_unanswered, ORDER_WELCOME },
+	{ "Answered", order_answered, ORDER_SPAWNED },
 	{ "ConnectAs", order_connect_as, ORDER_SPAWNED },
 	{ "ListInstances", order_list_instances, ORDER_WELCOME },
 	{ "Watch", order_watch, ORDER_WELCOME },

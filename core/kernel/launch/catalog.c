@@ -327,8 +327,8 @@ void catalog_lookup(void *userdata, const char *name)
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
 	if (cell)
 		revisions_refresh(launch, cell);
-	/* It may have got a server of its own. */
-	if (cell && cell->is_held)
+	/* It may have got a server of its own, or lost its mark. */
+	if (cell && (cell->is_held || cell->is_borrowed))
 		held_review(launch, cell);
 	if (cell && (cell->has_deployment || known_is_current(launch, cell)))
 		return;

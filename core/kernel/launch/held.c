@@ -2,6 +2,7 @@
 
 #include "../cellcore/instance.h"
 #include "../cellcore/watch.h"
+#include "data_marks.h"
 #include "marks.h"
 
 #include <cell/internal/clock.h>
@@ -85,7 +86,9 @@ void held_review(struct launch *launch, struct kernel_cell *cell)
 	const bool is_disabled = disabled_has(launch, cell->name);
 
 	cell->is_held = !is_disabled && must_wait(launch, cell);
-	cell->is_disabled = is_disabled || cell->is_held;
+	cell->is_borrowed =
+		data_marks_check_start(launch, cell, &(struct cell_error){ 0 }) < 0;
+	cell->is_disabled = is_disabled || cell->is_held || cell->is_borrowed;
 }
 
 int order_get_held(struct order_call *call)

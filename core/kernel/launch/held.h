@@ -5,7 +5,7 @@
 
 #include "../cellcore/rpc.h"
 
-/* Set `is_disabled` and `is_held` of CELL, whose manifest or marks have changed. */
+/* Set `is_disabled` of CELL and its reasons, after its manifest or marks have changed. */
 void held_review(struct launch *launch, struct kernel_cell *cell);
 
 int order_get_held(struct order_call *call);

@@ -8,6 +8,7 @@
 #include "catalog.h"
 #include "conf.h"
 #include "conf_keep.h"
+#include "data_marks.h"
 #include "dialer.h"
 #include "marks.h"
 #include "name.h"
@@ -326,7 +327,7 @@ static const char *etc_folder(struct daemon *daemon)
 
 static const struct daemon_hooks hooks = {
 	.lookup = catalog_lookup,
-	.has_tables = state_folder_has_tables,
+	.data_marks = &data_marks,
 	.orders = launch_orders,
 	.on_accepted = outside_remember,
 	.on_closed = upgrade_forget,

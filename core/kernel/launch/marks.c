@@ -2,7 +2,6 @@
 
 #include "held.h"
 
-#include <cell/internal/facts.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state_data.h>
@@ -15,13 +14,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FOLDER    ".disabled"
 #define PATH_SIZE (RUNDIR_PATH_MAX + RUNDIR_NAME_MAX)
 
 /* NAME "": the folder. */
 static const char *path_of(const struct launch *launch, const char *name, char out[PATH_SIZE])
 {
-	(void)snprintf(out, PATH_SIZE, "%s/" FOLDER "%s%s", launch->rundir.state,
+	(void)snprintf(out, PATH_SIZE, "%s/" DISABLED_FOLDER "%s%s", launch->rundir.state,
 		       *name ? "/" : "", name);
 	return out;
 }
@@ -94,22 +92,6 @@ bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell
 	char path[PATH_SIZE];
 
 	return !state_has_data(path_in_cell(launch, cell, "", path));
-}
-
-static bool shipped_has_file(const struct launch *launch, const char *name, const char *file)
-{
-	const char *state = launch->rundir.state;
-	char path[PATH_SIZE];
-
-	(void)snprintf(path, sizeof path, "%s/%s%s/%s", state, name,
-		       facts_state_suffix(facts_shipped(name), state), file);
-	return path_exists(path);
-}
-
-bool state_folder_has_tables(void *userdata, const char *name)
-{
-	return shipped_has_file(launch_of(userdata), name, CELL_PROVISIONED_FILE) ||
-	       shipped_has_file(launch_of(userdata), name, CELL_RUNNING_FILE);
 }
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)

@@ -11,6 +11,8 @@
 
 #include "launch.h"
 
+#define DISABLED_FOLDER ".disabled"
+
 bool disabled_has(const struct launch *launch, const char *name);
 
 /* Also for cells that have no file there. 0, or -errno with the path in ERR. */
@@ -20,8 +22,6 @@ int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabl
 bool state_folder_exists(const struct launch *launch, const struct kernel_cell *cell);
 /* Marks and caches do not count. A missing folder is empty, an unreadable one is not. */
 bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell *cell);
-/* A kernel_has_tables_fn. USERDATA is the daemon. */
-bool state_folder_has_tables(void *userdata, const char *name);
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell);
 

@@ -6,6 +6,7 @@
 #include "../cellcore/watch.h"
 #include "catalog.h"
 #include "conf_keep.h"
+#include "data_marks.h"
 #include "held.h"
 #include "marks.h"
 #include "node_files.h"
@@ -422,6 +423,8 @@ static int order_disable(struct order_call *call)
 			       ?: kernel_cell_add(&daemon->kernel, disable->cell);
 		r = cell ? 0 : cell_fail(call->err, -ENOMEM, "enabling %s", disable->cell);
 	}
+	if (r == 0 && disable->enable)
+		r = data_marks_check_start(launch_of(daemon), cell, call->err);
 	if (r == 0)
 		r = disabled_set(launch_of(daemon), cell, !disable->enable, call->err);
 	if (r < 0)

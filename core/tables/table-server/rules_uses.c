@@ -201,7 +201,6 @@ static struct seen *seen_get(uint64_t version, uint64_t process)
 }
 
 struct look {
-	const char *node;        /* of the caller, at its first use; else NULL */
 	struct cell_arena arena; /* of the texts */
 	const struct table_table_ref *ref;
 	enum table_mode mode;
@@ -243,27 +242,12 @@ static void look_free(struct look *look)
 	free(look);
 }
 
-/* Such a program reaches this engine by its name, and nothing ties it to this node. */
-static void borrower_warn(struct cell_call *call, const struct look *look)
-{
-	struct core_node_status own;
-
-	if (look->mode != TABLE_LOCAL || core_status(call, &own) < 0 ||
-	    strcmp(look->node, own.node) == 0)
-		return;
-	cell_log(CELL_LOG_WARN, "table", "used_from_other_node",
-		 "of=%s node=%s table=%s advice=\"see db-engines(7)\"", look->table.program,
-		 look->node, look->ref->name);
-}
-
 static void look_run(struct cell_call *call, void *userdata)
 {
 	struct look *look = userdata;
 
 	/* An earlier release may have made the table. */
 	rules_note_tables(call);
-	if (look->node)
-		borrower_warn(cell_within_ms(call, LOOK_MS), look);
 	look_record(cell_within_ms(call, LOOK_MS), look);
 	look_free(look);
 }
@@ -283,7 +267,6 @@ void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 	const uint64_t process = instance ?: ~caller_connection(call);
 	struct seen *seen;
 	struct look *look;
-	bool is_first;
 
 	/* Commands name no version. */
 	if (!ref->version || !rules_engine.tables)
@@ -299,7 +282,6 @@ void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 			seen->due_ms = UINT64_MAX;
 		return;
 	}
-	is_first = !seen->due_ms;
 	seen->n_provisions = n_provisions;
 	seen->due_ms = clock_ms(CLOCK_MONOTONIC_COARSE) + PAUSE_MS;
 	look = malloc(sizeof *look);
@@ -307,8 +289,6 @@ void rules_note_use(struct cell_call *call, const struct table_table_ref *ref,
 		return;
 	*look = (struct look){ .mode = mode, .process = process, .table.instance = instance };
 	look->ref = message_clone(&look->arena, &table_table_ref_type, ref);
-	if (is_first)
-		look->node = cell_arena_strdup(&look->arena, peer->node);
 	look->table.program =
 		cell_arena_strdup(&look->arena, *peer->cell ? peer->cell : ref->store);
 	if (!look->ref || !look->table.program || cell_spawn_task(call, look_run, look) < 0)

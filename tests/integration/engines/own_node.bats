@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Another node's engine must not answer for one that has tables on this node.
+# A node's programs get the data of one engine: their node's own, or the one that it borrows.
 # shellcheck disable=SC2086,SC2154 # lists of words; variables of the helpers
 
 export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
@@ -20,12 +20,14 @@ teardown() {
 	mesh_stop
 }
 
-# second_serves ENGINE: node 2 runs it for each caller
-second_serves() {
-	mkdir -p "${home[2]}/run/$1.cell.d"
-	printf '[serves]\nremote = */*\n' >"${home[2]}/run/$1.cell.d/serves.conf"
-	mesh_on 2 cell -q run "$1"
+# node_serves I CELL: node I runs it for each caller
+node_serves() {
+	mkdir -p "${home[$1]}/run/$2.cell.d"
+	printf '[serves]\nremote = */*\n' >"${home[$1]}/run/$2.cell.d/serves.conf"
+	mesh_on "$1" cell -q run "$2"
 }
+
+second_serves() { node_serves 2 "$1"; }
 
 # notes_build NAMESPACE: the cell notes
 notes_build() {
@@ -137,7 +139,6 @@ earlier_check() {
 	rm "$state/provisioned"
 	cell call notes get '{"id": 1}'
 	until_so 30 test -e "$state/provisioned"
-	[[ $(cell logs postgres) != *used_from_other_node* ]]
 }
 
 # borrowed_check ENGINE NAMESPACE
@@ -155,12 +156,104 @@ borrowed_check() {
 	cell -q retire notes
 	cell call notes add '{"id": 2}'
 	[ "$(mesh_on 2 cell -q db count note)" = 2 ]
-	until_so 30 warns_of_first "$1"
-}
 
-warns_of_first() {
-	[[ $(mesh_on 2 cell logs "$1") == *used_from_other_node*"of=notes node=${name[1]} table=note"* ]]
+	# Its own engine would start without those rows.
+	run ! cell run "$1"
+	run ! cell enable "$1"
+	[[ $output == *"$1 has this node's data on ${name[2]}"* ]]
+	cell call notes get '{"id": 1}'
+	sh -c "${output##*run: }"
+	cell -q enable "$1"
+	cell -q run "$1"
 }
 
 @test "a node whose celldb has no tables uses that of another node" { borrowed_check celldb db; }
 @test "a node whose sqlite has no tables uses that of another node" { borrowed_check sqlite sqlite; }
+
+# lenders_start: node 1 has added a note by node 2's sqlite. Node 3 has the same table, and serves too.
+lenders_start() {
+	servers_start 3 'passive = sqlite'
+	second_serves sqlite
+	servers_at 2
+	notes_build sqlite
+	servers_at 1
+	cell -q run .
+	cell call notes add '{"id": 1}'
+	node_serves 3 sqlite
+	mesh_on 3 cell -q run .
+	mesh_on 3 cell call notes add '{"id": 3}'
+	mesh_on 3 cell -q disable notes
+}
+
+has_note() { cell call notes get "{\"id\": $1}" >/dev/null 2>&1; }
+
+@test "a node keeps to the engine that it has borrowed, also after a restart" {
+	local mark
+	lenders_start
+	mark=${home[1]}/state/.disabled/sqlite.borrowed
+	mesh_on 2 cell -q retire sqlite
+	mesh_down 1
+	mesh_again 1
+	mesh_wait 3
+	run ! cell call notes get '{"id": 3}'
+	run ! cell db scan note
+	mesh_on 2 cell -q run sqlite
+	until_so 30 cell -q run .
+	has_note 1
+
+	# Its owner says that all nodes have the same rows.
+	echo '*' >"$mark"
+	mesh_on 2 cell -q retire sqlite
+	until_so 30 has_note 3
+	[ "$(cat "$mark")" = '*' ]
+}
+
+@test "a node reads the mark of a borrowed engine as people save it" {
+	local mark
+	servers_start 2 'passive = sqlite'
+	second_serves sqlite
+	mark=${home[1]}/state/.disabled/sqlite.borrowed
+	mkdir -p "${mark%/*}"
+	cp "$CELL_TOP/tests/formats/borrowed-1" "$mark"
+	run ! cell enable sqlite
+	[[ $output == *"sqlite has this node's data on two.example.org;"* ]]
+	printf '\xef\xbb\xbf%s \r\n\r\n' "${name[2]}" >"$mark"
+	run ! cell enable sqlite
+	[[ $output == *"sqlite has this node's data on ${name[2]};"* ]]
+	for text in '' 'one two'; do
+		echo "$text" >"$mark"
+		run ! cell sqlite
+		[[ $output == *'sqlite.borrowed must hold the name of one node, or *'* ]]
+	done
+}
+
+@test "a node that is refused by another's engine is not tied to it" {
+	servers_start 2
+	mesh_on 2 cell -q run sqlite
+	cell -q disable sqlite
+	run ! cell sqlite
+	cell -q enable sqlite
+	cell -q run sqlite
+}
+
+@test "a disabled stream or blob with data lets no other node answer" {
+	servers_start 2
+	project_enter "$BATS_TEST_TMPDIR/files" files
+	printf '%s\n' '[uses]' {celldb,blob,stream}' = app macro' >files.cell
+	cat >files.c <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("files")]];
+		[[blob::bucket("photos")]];
+		struct [[cell::message, stream::topic("notes")]] note { int64_t id; };
+		[[cell::handler]] static int add(struct cell_call *call, const struct note *in) { return note_publish(call, in); }
+	C
+	cellc --start $flags -o files files.c $main $libs
+	cell -q run .
+	cell call files add '{"id": 1}'
+	for it in stream blob; do
+		second_serves $it
+		cell -q disable $it
+		run -4 cell $it
+		[[ $output == *"$it is disabled on ${name[1]}"* ]]
+	done
+}

@@ -5,6 +5,7 @@
 #include "cellcore/boot.h"
 #include "cellcore/broker.h"
 #include "cellcore/link.h"
+#include "cellcore/node_data.h"
 #include "cellcore/pulse.h"
 #include "cellcore/remote.h"
 #include "cellcore/shutdown.h"
@@ -1408,10 +1409,29 @@ TEST(unknown_names_go_up_and_lead_to_the_gateway)
 	broker_resolved(&kernel, 42, &remote, NULL, now); /* late */
 }
 
-static bool has_postgres_tables(void *, const char *name)
+static struct kernel_remote lender;
+
+static bool is_postgres(void *, const struct facts *cell)
 {
-	return strcmp(name, "postgres") == 0;
+	return strcmp(cell->name, "postgres") == 0;
 }
+
+static int lender_get(void *, const struct facts *, struct kernel_remote *ret,
+		      struct cell_error *)
+{
+	*ret = lender;
+	return 0;
+}
+
+static void lender_put(void *, const struct facts *, const char *node)
+{
+	lender.is_set = true;
+	(void)strcpy(lender.node, node);
+}
+
+static const struct kernel_data_marks data_marks = { .is_here = is_postgres,
+						     .lender_get = lender_get,
+						     .lender_put = lender_put };
 
 static struct kernel_request *connect_to_shipped(const char *name)
 {
@@ -1427,11 +1447,55 @@ TEST(a_removed_engine_with_tables_is_not_sought_elsewhere)
 	struct kernel_request *request;
 
 	resolver_node();
-	kernel.has_tables = has_postgres_tables;
-	expect_refused(connect_to_shipped("postgres"), CELL_UNAVAILABLE, "has tables on");
+	kernel.data_marks = &data_marks;
+	expect_refused(connect_to_shipped("postgres"), CELL_UNAVAILABLE, "has data on");
+	/* No user's cell can have that name, so a released program means the same. */
+	request = order(&owner, KERNEL_CONNECT, "postgres");
+	broker_submit(&kernel, request, now);
+	expect_refused(request, CELL_UNAVAILABLE, "has data on");
 	request = connect_to_shipped("mongo");
 	answer(request, 42, &(struct kernel_remote){ .is_set = true, .node = "node2" }, NULL);
 	(void)expect_granted(request);
+}
+
+/* The resolver has named NODE for a new request of the shipped cell NAME. */
+static struct kernel_link *resolved_to(const char *name, const char *node)
+{
+	struct kernel_request *request = connect_to_shipped(name);
+	struct kernel_remote remote = { .is_set = true };
+	struct kernel_link *link;
+
+	expect(request, KERNEL_ASK);
+	request->resolve_id = 42;
+	strcpy(remote.node, node);
+	broker_resolved(&kernel, 42, &remote, NULL, now);
+	expect(request, KERNEL_GRANTED);
+	link = request->link;
+	done(request);
+	return link;
+}
+
+TEST(a_node_keeps_to_the_engine_that_has_answered_it)
+{
+	struct kernel_request *request;
+	struct kernel_link *link;
+
+	resolver_node();
+	kernel.data_marks = &data_marks;
+	lender.is_set = false;
+	/* This node may have refused the caller. */
+	(void)resolved_to("mongo", "node2");
+	link = resolved_to("greeter", "node2");
+	node_data_answered(&kernel, link->server->asker, link->id);
+	link = resolved_to("mongo", "node3");
+	node_data_answered(&kernel, &owner, link->id);
+	ck_assert(!lender.is_set);
+
+	node_data_answered(&kernel, link->server->asker, link->id);
+	request = connect_to_shipped("mongo");
+	expect(request, KERNEL_GRANTED);
+	ck_assert_str_eq(request->remote.node, "node3");
+	done(request);
 }
 
 static struct kernel_request *connect_at(const char *name, const char *place)

@@ -62,6 +62,12 @@ bool facts_have(const struct facts *facts, const char *section, const char *key,
 
 bool facts_have_role(const struct facts *facts, enum facts_role role);
 
+/* Whether each node's instance keeps other data. */
+static inline bool facts_have_node_data(const struct facts *facts)
+{
+	return facts_get(facts, "cell", "node-data");
+}
+
 /* Whether a user's cell may take the name of this shipped cell. False for NULL. */
 bool facts_give_way(const struct facts *facts);
 

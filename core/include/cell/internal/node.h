@@ -74,7 +74,7 @@ int cell_future_take(struct cell_future *future, void *out, bool *ret_was_sent);
 
 /* In the state folder of a cell with `start = deployed`: it starts with this node. */
 #define CELL_DEPLOYED_FILE "deployed"
-/* In that of an engine: it has tables, so no other node's instance may answer for it. */
+/* In that of an engine: it has tables. See `node-data` in cell-facts(5). */
 #define CELL_PROVISIONED_FILE "provisioned"
 /* There too: the tables that programs use. Earlier releases wrote only this one. */
 #define CELL_RUNNING_FILE "running"
@@ -159,6 +159,8 @@ int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
 
 /* A connection from either function above has ended: cellcore stops counting it. */
 void cell_carried_closed(struct cell_call *call, uint64_t connection);
+/* The remote cell has answered a client's call: see Answered in core.proto. */
+void cell_carried_answered(struct cell_call *call, uint64_t connection);
 
 #ifdef __cplusplus
 }

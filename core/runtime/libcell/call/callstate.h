@@ -136,6 +136,7 @@ void targets_free(struct runtime *rt);
 /* control.c */
 /* Cellcore stops counting the connection ID. */
 void runtime_say_closed(struct runtime *rt, uint64_t id);
+void runtime_say_answered(struct runtime *rt, uint64_t id);
 /* CONN's server had no answer in time; cellcore hears of it now and then. */
 void runtime_say_unanswered(struct runtime *rt, struct connection *conn);
 /* Why a cell that cellcore started ends: if it never was ready, all who wait for it are told.

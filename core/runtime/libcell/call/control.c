@@ -245,6 +245,11 @@ void runtime_say_closed(struct runtime *rt, uint64_t id)
 	say_of_connection(rt, "Closed", id);
 }
 
+void runtime_say_answered(struct runtime *rt, uint64_t id)
+{
+	say_of_connection(rt, "Answered", id);
+}
+
 void runtime_say_unanswered(struct runtime *rt, struct connection *conn)
 {
 	uint64_t now_ns = clock_coarse_ns();

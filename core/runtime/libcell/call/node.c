@@ -216,3 +216,8 @@ void cell_carried_closed(struct cell_call *call, uint64_t connection)
 {
 	runtime_say_closed(call->root->rt, connection);
 }
+
+void cell_carried_answered(struct cell_call *call, uint64_t connection)
+{
+	runtime_say_answered(call->root->rt, connection);
+}
