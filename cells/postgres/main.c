@@ -88,7 +88,7 @@ static const char *postgres_trouble(struct cell_call *call, struct driver *drive
 static const struct driver_job jobs[] = {
 	/* The last instance may have left prepared transactions, so begin at once. */
 	{ .run = twophase_recover, .first_ms = 50, .every_ms = 1000, .timeout_ms = 10000 },
-	{ .run = postgres_policies_follow,
+	{ .run = postgres_connections_refresh,
 	  .first_ms = 50,
 	  .every_ms = 1000,
 	  .timeout_ms = 10000 },

@@ -30,7 +30,7 @@ struct postgres {
 		unsigned size, room; /* so many they get at once, and so many at all */
 		uint64_t pairs_max, room_until_ms, admitted_ms, stalled_ms;
 	} hold_pool;
-	bool bypasses_policies; /* as rpc/policies.c saw it last */
+	bool bypasses_policies; /* as rpc/refresh.c saw it last */
 	int64_t settings_hash;  /* the same */
 	bool has_changed;       /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
@@ -110,8 +110,12 @@ int postgres_count(struct driver_session *s, const struct driver_scan *scan, uin
 int postgres_check_visible(struct driver_session *s, const struct driver_view *view);
 #define BYPASSES_HEAD "SELECT rolbypassrls OR rolsuper"
 #define BYPASSES_TAIL " FROM pg_roles WHERE rolname = current_user"
+#define SETTINGS_HASH                                                                        \
+	"(SELECT coalesce(sum(hashtext(setrole::text || setconfig::text)), 0) "              \
+	"FROM pg_db_role_setting WHERE setdatabase IN "                                      \
+	"(0, (SELECT oid FROM pg_database WHERE datname = current_database())))"
 /* A job: follow a change of BYPASSRLS, or of the settings for new connections. */
-void postgres_policies_follow(struct cell_call *call, struct driver *driver);
+void postgres_connections_refresh(struct cell_call *call, struct driver *driver);
 
 /* ---- rpc/commit.c ---- */
 

@@ -71,9 +71,10 @@ static int beat(struct cell_call *call, struct replica *replica)
 	return r;
 }
 
-#define STATE_TEXT "SELECT pg_is_in_recovery(), (" BYPASSES_HEAD BYPASSES_TAIL "), "
+#define STATE_TEXT                                                                           \
+	"SELECT pg_is_in_recovery(), (" BYPASSES_HEAD BYPASSES_TAIL "), " SETTINGS_HASH ", "
 
-/* Set `seen_us` by the server of SESSION. */
+/* Set `seen_us` by the server of SESSION. CELL_UNAVAILABLE if SESSION has old settings. */
 static int beat_read(struct cell_call *call, struct replica *replica,
 		     struct pg_session *session)
 {
@@ -94,20 +95,25 @@ static int beat_read(struct cell_call *call, struct replica *replica,
 			call, CELL_FAILED_PRECONDITION,
 			"it is not a standby: set replica.%s.host in postgres.conf to one",
 			replica->name);
-	replica->seen_us = (uint64_t)pg_integer(result, 0, 2);
+	replica->seen_us = (uint64_t)pg_integer(result, 0, 3);
 	if (replica->seen_us >= replica->owed_us)
 		replica->owed_us = 0;
+	/* As in rpc/refresh.c. The standby gets such changes later than the primary. */
+	if (replica->settings_hash != pg_integer(result, 0, 2)) {
+		replica->settings_hash = pg_integer(result, 0, 2);
+		pg_reconnect(replica->standby);
+		return cell_refuse(call, CELL_UNAVAILABLE, "its settings have changed");
+	}
 	if (replica->bypasses_policies == (pg_integer(result, 0, 1) != 0))
 		return 0;
-	/* As in rpc/policies.c. The standby gets such a change later than the primary. */
 	replica->bypasses_policies = !replica->bypasses_policies;
 	pg_forget_statements(replica->standby);
 	return pg_do(call, session, "DISCARD PLANS", NULL, 0, NULL);
 }
 
 /* Each use asks its own connection: one name may stand for several servers. */
-static int standby_take(struct cell_call *call, struct replica *replica, bool is_long,
-			struct pg_session **ret)
+static int standby_try(struct cell_call *call, struct replica *replica, bool is_long,
+		       struct pg_session **ret)
 {
 	struct pg_session *session = NULL;
 	int r = pg_take(call, replica->standby, is_long, &session)
@@ -119,6 +125,17 @@ static int standby_take(struct cell_call *call, struct replica *replica, bool is
 	}
 	*ret = session;
 	return 0;
+}
+
+static int standby_take(struct cell_call *call, struct replica *replica, bool is_long,
+			struct pg_session **ret)
+{
+	const int64_t settings_hash = replica->settings_hash;
+	const int r = standby_try(call, replica, is_long, ret);
+
+	if (!r || replica->settings_hash == settings_hash)
+		return r;
+	return standby_try(call, replica, is_long, ret);
 }
 
 static void replica_check(struct cell_call *call, struct replica *replica)

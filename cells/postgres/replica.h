@@ -28,6 +28,7 @@ struct replica {
 		error; /* of the last heartbeat, and of the last check */
 	bool is_behind;
 	bool bypasses_policies; /* the user, as the standby has shown it last */
+	int64_t settings_hash;
 	bool is_declared, has_task;
 	struct condition wanted; /* a read wants a newer heartbeat */
 	uint64_t n_reads, n_declined;

@@ -180,6 +180,18 @@ shows() {
 	run ! has_logged drain_timeout
 }
 
+@test "a new setting of the role reaches the connections to a standby" {
+	sql "CREATE ROLE app LOGIN IN ROLE pg_read_all_data, pg_write_all_data; GRANT ALL ON SCHEMA cell TO app;
+		ALTER ROLE app SET shop.item = 1; ALTER TABLE item ENABLE ROW LEVEL SECURITY;
+		CREATE POLICY own ON item USING (id = current_setting('shop.item')::int)"
+	sed -i 's/^user = .*/user = app/' "$PG_STATE/postgres.conf"
+	sql "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND datname IS NOT NULL"
+	standby_use
+	sql 'ALTER ROLE app SET shop.item = 2'
+	until_so 30 prints '{shop.item=2}' standby_sql 'SELECT setconfig FROM pg_db_role_setting'
+	run -3 ./shop get
+}
+
 # PostgreSQL 15.19 and later see to that themselves.
 @test "the end of BYPASSRLS reaches the prepared statements of a standby that was behind" {
 	sql 'CREATE ROLE app LOGIN BYPASSRLS IN ROLE pg_read_all_data, pg_write_all_data;

@@ -7,11 +7,6 @@
 
 #include <cell/cell.h>
 
-#define SETTINGS_HASH                                                                        \
-	"(SELECT coalesce(sum(hashtext(setrole::text || setconfig::text)), 0) "              \
-	"FROM pg_db_role_setting WHERE setdatabase IN "                                      \
-	"(0, (SELECT oid FROM pg_database WHERE datname = current_database())))"
-
 /* Returns whether that is a change. */
 static bool bypass_note(struct postgres *postgres, bool bypasses)
 {
@@ -34,7 +29,7 @@ static void settings_note(struct postgres *postgres, int64_t hash)
 	pg_reconnect(postgres->held);
 }
 
-void postgres_policies_follow(struct cell_call *call, struct driver *driver)
+void postgres_connections_refresh(struct cell_call *call, struct driver *driver)
 {
 	struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
 	const struct pg_result *result;
