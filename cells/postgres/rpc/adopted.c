@@ -17,7 +17,7 @@
 	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid"
 /* Each exec runs this, and the hash tables of TREE_SQL would cost more than the search. */
 #define TRIGGERS_SQL                                                                         \
-	"pg_trigger t WHERE tgrelid = ANY (ARRAY(SELECT relid::oid "                         \
+	"pg_trigger WHERE tgrelid = ANY (ARRAY(SELECT relid::oid "                           \
 	"FROM pg_partition_tree($1::text::regclass)) || $1::text::regclass::oid) "           \
 	"AND tgenabled <> 'R'"
 #define TREE_SQL                                                                             \
@@ -61,13 +61,20 @@ const char adopted_triggers_sql[] =
 	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM " TRIGGERS_SQL
 	" AND " FIRES_SQL;
 
-/* A foreign key acts on its children through internal triggers of the parent. */
+/* A foreign key acts on its children through these internal triggers of the parent. */
+#define ACTS_ON_UPDATE_SQL "tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_upd'"
+#define ACTS_ON_DELETE_SQL "tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_del'"
+
 const char adopted_effects_sql[] =
-	"SELECT " FIRES_SQL " FROM " TRIGGERS_SQL " AND (" FIRES_SQL
-	" OR tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_upd' "
-	"OR tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_del' AND EXISTS (SELECT "
-	"FROM pg_trigger k WHERE k.tgrelid = t.tgconstrrelid AND NOT k.tgisinternal)) "
-	"ORDER BY 1 DESC";
+	"SELECT " FIRES_SQL " FROM " TRIGGERS_SQL " AND (" FIRES_SQL " OR " ACTS_ON_UPDATE_SQL
+	") ORDER BY 1 DESC";
+
+const char adopted_cascades_sql[] =
+	"WITH RECURSIVE below (id) AS (SELECT tgconstrrelid FROM " TRIGGERS_SQL
+	" AND " ACTS_ON_DELETE_SQL
+	" UNION SELECT tgconstrrelid FROM pg_trigger JOIN below ON tgrelid = id "
+	"WHERE " ACTS_ON_DELETE_SQL ") SELECT FROM pg_trigger JOIN below ON tgrelid = id "
+	"WHERE tgenabled <> 'R' AND " FIRES_SQL " LIMIT 1";
 
 /* A function's text without strings, comments, and words that only look like statements. */
 #define CODE_SQL                                                                             \

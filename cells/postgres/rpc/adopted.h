@@ -13,10 +13,12 @@ driver_traits_fn adopted_traits;
 /* Its first column says whether the relation $1 has triggers of its owner. */
 extern const char adopted_triggers_sql[];
 /*
- * It gives rows if a write to the relation $1 may change other rows, apart from Cell's own
- * cascades. The first row says whether the relation has triggers of its owner.
+ * It gives rows if that relation has such triggers, or if an update cascades to other rows.
+ * The first row says whether it has triggers.
  */
 extern const char adopted_effects_sql[];
+/* It gives a row if a deletion there cascades to a table that has such triggers. */
+extern const char adopted_cascades_sql[];
 /* Whether an AFTER trigger of a row may read a table on EVENTS; see exec.h. Waits. */
 int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,
 			      unsigned events, bool *ret);

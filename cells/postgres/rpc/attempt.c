@@ -30,6 +30,19 @@ static int take_effects(struct committing *c, size_t table, const struct pg_resu
 	return 0;
 }
 
+/* The server cascades at once, but the program's later reads have not seen those triggers. */
+static int take_cascades(struct committing *c, const struct pg_result *result)
+{
+	if (!pg_rows(result))
+		return 0;
+	c->changes_others = c->cascades_fire = true;
+	if (reorder_is_strict(c))
+		return 0;
+	c->wants_strict = true;
+	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
+			   "a cascade must wait for the other writes");
+}
+
 /* TRIP has run. Begin the next one with the writes whose rows it has read. */
 static int take_trip(struct committing *c, struct trip *trip,
 		     const struct pg_result *const *results)
@@ -49,6 +62,8 @@ static int take_trip(struct committing *c, struct trip *trip,
 						    .n_rows = pg_rows(results[i]) });
 		if (step->kind == STEP_EFFECTS)
 			r = take_effects(c, step->index, results[i]);
+		if (step->kind == STEP_CASCADES)
+			r = take_cascades(c, results[i]);
 		if (step->kind == STEP_ROW_AHEAD && c->changes_others)
 			trip->n_stale++;
 		else if (step->kind == STEP_ROW || step->kind == STEP_ROW_AHEAD)
@@ -150,38 +165,59 @@ static bool gets_values(const struct committing *c, size_t table)
 	return false;
 }
 
-/*
- * Ask for the limits of the tables that get values, and for the triggers that matter. Run
- * each trip that is full.
- */
+/* Whether a row of Cell's table TABLE is deleted, and then a stored row may be replaced. */
+static bool deletes_before_update(const struct committing *c, size_t table)
+{
+	bool has_deleted = false;
+
+	if (c->commit->is_trial || c->commit->views[table]->now->is_adopted)
+		return false;
+	for (size_t i = 0; i < c->in->n_writes; i++) {
+		const struct driver_write *write = &c->commit->writes[i];
+
+		if (driver_write_deletes(write))
+			has_deleted |= write->told->table == table;
+		else if (has_deleted && write->told->kind != TABLE_WRITE_KIND_INSERT)
+			return true;
+	}
+	return false;
+}
+
+/* Add a question about the table TABLE, and run TRIP first if it is full. */
+static int add_check(struct committing *c, struct trip *trip, enum step_kind kind,
+		     size_t table, const char *text)
+{
+	const struct pg_value relation = pg_text_value(c->commit->views[table]->relation);
+	const struct pg_result *const *results;
+	int r = 0;
+
+	if (!text)
+		return no_memory(slot(c), "a statement");
+	if (trip->n >= TRIP_MAX)
+		r = trip_run(c, trip, &results) ?: take_trip(c, trip, results);
+	if (!r)
+		trip_add(c, trip, kind, table, text, &relation, kind != STEP_LIMITS);
+	return r;
+}
+
+/* Ask for the limits of the tables that get values, and for the triggers that matter. */
 static int add_checks(struct committing *c, struct trip *trip)
 {
 	const bool reorders = reorder_is_needed(c);
+	int r = 0;
 
-	for (size_t t = 0; t < c->commit->n_views; t++) {
+	for (size_t t = 0; !r && t < c->commit->n_views; t++) {
 		const struct driver_view *view = c->commit->views[t];
-		const struct pg_value relation = pg_text_value(view->relation);
-		const bool has_limits = limits_matter(view) && gets_values(c, t);
-		const bool needs_effects =
-			reorders || exec_assumes_plain(c, t) || trip_may_read_ahead(c, t);
-		const struct pg_result *const *results;
-		const char *text;
-		int r = 0;
 
-		if ((has_limits || needs_effects) && trip->n >= TRIP_MAX)
-			r = trip_run(c, trip, &results) ?: take_trip(c, trip, results);
-		if (r)
-			return r;
-		if (needs_effects)
-			trip_add(c, trip, STEP_EFFECTS, t, adopted_effects_sql, &relation, 1);
-		if (!has_limits)
-			continue;
-		text = limits_text(view, cell_arena(c->call));
-		if (!text)
-			return no_memory(slot(c), "a statement");
-		trip_add(c, trip, STEP_LIMITS, t, text, NULL, 0);
+		if (reorders || exec_assumes_plain(c, t) || trip_may_read_ahead(c, t))
+			r = add_check(c, trip, STEP_EFFECTS, t, adopted_effects_sql);
+		if (!r && deletes_before_update(c, t))
+			r = add_check(c, trip, STEP_CASCADES, t, adopted_cascades_sql);
+		if (!r && limits_matter(view) && gets_values(c, t))
+			r = add_check(c, trip, STEP_LIMITS, t,
+				      limits_text(view, cell_arena(c->call)));
 	}
-	return 0;
+	return r;
 }
 
 static int run_writes(struct committing *c, struct trip *trip)
@@ -201,7 +237,7 @@ static int run_writes(struct committing *c, struct trip *trip)
 		r = trip_run(c, trip, &results) ?: take_trip(c, trip, results) ?: reorder_run(c);
 	else
 		r = send_writes(c, trip);
-	c->wants_strict = r && reorder_may_help(c, r);
+	c->wants_strict |= r && reorder_may_help(c, r);
 	return r;
 }
 

@@ -50,6 +50,7 @@ struct committing {
 			      */
 	size_t n_single;     /* the writes before this one need nothing more of whole.h */
 	bool changes_others; /* a write may change other rows: see adopted_effects_sql */
+	bool cascades_fire;  /* a deletion may fire the triggers of other tables */
 	struct doubts doubts;
 	uint64_t *written; /* with doubts: the hash of each written key, sorted */
 	/* From reorder.h: */

@@ -323,7 +323,8 @@ int reorder_run(struct committing *c)
 					  .step = step_add,
 					  .send = steps_send,
 					  .pass = write_pass,
-					  .is_quick = !reorder_is_strict(c) };
+					  .is_quick = !reorder_is_strict(c),
+					  .cascades_fire = c->cascades_fire };
 	r = driver_commit_newest(c->commit, &it->newest);
 	if (!r && !it->engine.is_quick && c->deferral && *c->deferral)
 		r = session_do(c->s, c->deferral);

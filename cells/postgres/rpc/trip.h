@@ -17,6 +17,7 @@ enum step_kind {
 	STEP_WRITE,
 	STEP_LIMITS,
 	STEP_EFFECTS,
+	STEP_CASCADES,
 	STEP_ID,
 };
 

@@ -25,7 +25,8 @@ counters_build() {
 }
 
 rows_reset() {
-	sql 'DELETE FROM line; DELETE FROM tally; INSERT INTO tally (id, n, other) VALUES (1, 0, 0), (2, 0, 0), (3, 0, 0);
+	sql 'DELETE FROM reply; DELETE FROM post; INSERT INTO post (id) VALUES (1); INSERT INTO reply (id, post) VALUES (1, 1);
+		DELETE FROM line; DELETE FROM tally; INSERT INTO tally (id, n, other) VALUES (1, 0, 0), (2, 0, 0), (3, 0, 0);
 		INSERT INTO line (id, tally, n) VALUES (1, 2, 0), (3, 3, 0); UPDATE tally SET n = 0 WHERE id = 2'
 }
 
@@ -50,6 +51,7 @@ counts_check() {
 	trigger changed UPDATE line true "$(adds 100)"
 	trigger added INSERT line true "$(adds 1000)"
 	trigger removed DELETE line true "$(adds 10000)"
+	trigger followed DELETE reply true "$(adds 100000)"
 	counts_are <<-TXT
 		101 I1 i2
 		101 E1 e2
@@ -60,8 +62,10 @@ counts_check() {
 		1001 i2 P2
 		0 P2 p2
 		1000 p2 P2
-		1002 m2 P2 m2
-		11002 D1 m2 P2 m2
+		1002 i2 P2 i2
+		1001 p2 P2 i2
+		10003 u2 D1 i2 u2
+		11002 d3 m2 P2 m2
 		10001 D1 i2
 		10001 D1 e2
 		10001 D1 u2
@@ -71,13 +75,20 @@ counts_check() {
 		11101 I1 P2 D1 i2
 		10001 i2 d3
 		10001 d3 i2
+		10001 d3 u2
+		10001 p2 d3 e2
+		100001 x1 i2
+		100001 x1 u2
+		101001 P2 x1 u2
 	TXT
 
-	# These steps are made on the row as it was read, so the trigger's place among them is lost.
-	rows_reset
-	run ! ./shop D1 p2 P2 i2
-	[[ $output == *'a trigger changes tally with id 2, and the transaction writes that row too'* ]]
-	[ "$(sql 'SELECT count(*) FROM line')" = 2 ]
+	# No row is stored before the cascade is known, so the trigger's place among the writes is lost.
+	for steps in 'd3 p2 P2 i2' 'd3 p2 P2 i2 u2'; do
+		rows_reset
+		run ! ./shop $steps
+		[[ $output == *'a trigger changes tally with id 2, and the transaction writes that row too'* ]]
+		[ "$(sql 'SELECT count(*) FROM line')" = 2 ]
+	done
 
 	trigger made INSERT line 'new.id = 9' 'INSERT INTO tally (id, n, other) VALUES (9, 5, 0)'
 	rows_reset
@@ -96,7 +107,6 @@ counts_check() {
 		11 p1 i2
 		12 i2 i1 i2
 		12 u2 i1 u2
-		1002 i2 P2 i2
 		10011 D1 i1 i2
 	TXT
 }

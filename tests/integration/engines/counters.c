@@ -15,6 +15,15 @@ struct [[db::table]] line {
 	[[db::counter]] int64_t n;
 };
 
+struct [[db::table]] post {
+	[[db::key]] int64_t id;
+};
+
+struct [[db::table]] reply {
+	[[db::key]] int64_t id;
+	[[db::ref("post", on_delete = cascade)]] int64_t post;
+};
+
 [[db::exec("UPDATE tally SET n = n + 1 WHERE id = $1")]]
 int tally_add(struct cell_call *call, int64_t id);
 [[db::exec("UPDATE line SET n = n + 1 WHERE id = $1")]]
@@ -44,6 +53,7 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 	case 'E': return line_add(call, id);
 	case 'P': return line_insert(call, &(struct line){ .id = id, .tally = 2 });
 	case 'D': return line_delete(call, id);
+	case 'x': return post_delete(call, id);
 	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "no step '%c'", verb);
 	}
 }

@@ -15,15 +15,15 @@ struct net_row {
 	const struct driver_write *write; /* its last one, or NULL */
 	const struct value *last;         /* AFTER, before it was deleted */
 	size_t turn; /* of WRITE, from 1. With has_followed: see turn_inherit() */
-	size_t base; /* the index of its last write of a whole row, or else of its first write
-		      */
+	size_t base; /* the index of its last whole write, or else of its first write */
 	size_t n_steps_seen; /* `n_steps` when it was read */
 	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
 	bool was_deleted;
 	bool has_expired;
 	bool is_cascaded;
-	bool has_followed; /* a cascade has deleted it */
-	bool is_cleared;   /* one has set its reference to NULL */
+	bool has_followed;  /* a cascade has deleted it */
+	bool is_cleared;    /* one has set its reference to NULL */
+	bool spans_trigger; /* one may fire between its writes from BASE on */
 };
 
 struct net_rows {
@@ -46,12 +46,18 @@ struct applying {
 			  */
 	struct net_entry **buckets;
 	size_t n_buckets, n_entries;
-	const struct driver_view *plain; /* the last one that was found to have no triggers */
-	size_t n_steps;                  /* writes that the engine has got */
-	size_t last_adopted; /* the turn of the last write to such a table; 0 = there is none
-			      */
-	bool knows_effects, changes_others; /* for net_may_be_stale() */
-	unsigned last_candidate;            /* that has served for parking */
+	unsigned last_candidate; /* that has served for parking */
+
+	/* For net_rebase.c: */
+	struct net_triggers {
+		bool is_asked, has_some;
+	} *triggers; /* for each table of the request */
+	bool knows_effects, changes_others;
+	size_t n_steps;         /* writes that the engine has got */
+	size_t n_searched;      /* writes whose tables are in TRIGGERS */
+	size_t last_triggering; /* the turn of the last of them with triggers, or 0 */
+	size_t last_adopted;    /* the same for an adopted table */
+	bool has_cascaded;      /* the engine has got a deletion with `cascades_fire` */
 };
 
 static inline bool apply_has_server(const struct applying *a)
@@ -106,8 +112,10 @@ void net_forget(struct applying *a);
 
 /* ---- net_rebase.c: rows that the owner's triggers change during the commit ---- */
 
-/* Whether the owner has put a trigger on VIEW. */
-int net_has_triggers(struct applying *a, const struct driver_view *view, bool *ret);
+/* Whether the owner has put a trigger on the table of WRITE. */
+int net_has_triggers(struct applying *a, const struct driver_write *write, bool *ret);
+/* Whether such a write stands between the last one of ROW and the one with INDEX. */
+int net_trigger_since(struct applying *a, const struct net_row *row, size_t index, bool *ret);
 /* Whether storing one row of this commit may change another. */
 int net_may_be_stale(struct applying *a, bool *ret);
 /*

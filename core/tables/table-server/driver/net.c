@@ -221,9 +221,24 @@ static int settle(struct applying *a, size_t n_writes)
 static bool has_pending_cascade(const struct applying *a)
 {
 	for (size_t i = a->n_cascaded; i < a->deleted.n; i++)
-		if (net_is_referred(a->commit, a->deleted.all[i]->view))
+		if (a->engine->cascades_fire ||
+		    net_is_referred(a->commit, a->deleted.all[i]->view))
 			return true;
 	return false;
+}
+
+/* The trigger of another table may change *ROW between two of its writes. */
+static int other_trigger_await(struct applying *a, size_t index, struct net_row **row)
+{
+	bool is_between;
+	const int r = net_trigger_since(a, *row, index, &is_between);
+
+	if (r || !is_between)
+		return r;
+	if (!has_pending_cascade(a))
+		return settle(a, index) ?: row_of(a, &a->commit->writes[index], row);
+	(*row)->spans_trigger = true;
+	return 0;
 }
 
 /* The owner's triggers must see each write of *ROW, and not only their sum. */
@@ -231,10 +246,12 @@ static int earlier_store(struct applying *a, size_t index, struct net_row **row)
 {
 	const struct driver_write *write = &a->commit->writes[index];
 	bool has_triggers;
-	const int r = net_has_triggers(a, write->view, &has_triggers);
+	const int r = net_has_triggers(a, write, &has_triggers);
 
-	if (r || !has_triggers)
+	if (r)
 		return r;
+	if (!has_triggers)
+		return other_trigger_await(a, index, row);
 	/* A parent that comes back keeps its children. */
 	if (has_pending_cascade(a) && !(*row)->after)
 		return 0;
@@ -309,8 +326,10 @@ static int write_make(struct applying *a, size_t index)
 	if (r)
 		return r;
 	a->written[index] = row;
-	if (!row->write || kind != TABLE_WRITE_KIND_INCREMENT)
+	if (!row->write || kind != TABLE_WRITE_KIND_INCREMENT) {
 		row->base = index;
+		row->spans_trigger = false;
+	}
 	row->write = write;
 	row->turn = index + 1;
 	if (!values && !a->first_deletion)
@@ -415,10 +434,12 @@ int net_apply(struct net_engine *engine)
 		.env = &commit->env,
 		.written =
 			cell_arena_calloc(commit->env.arena, n + 1, sizeof(struct net_row *)),
+		.triggers = cell_arena_calloc(commit->env.arena, commit->in->n_tables + 1,
+					      sizeof *a.triggers),
 	};
 	int r = 0;
 
-	if (!a.written)
+	if (!a.written || !a.triggers)
 		return no_memory(a.env->err, "a commit of %zu writes", n);
 	if (engine->is_quick)
 		r = reference_find_needed(&a);

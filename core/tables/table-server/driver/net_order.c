@@ -33,6 +33,8 @@ int net_store(struct applying *a, struct net_row *row)
 	if (!step.stored && !step.after)
 		return 0;
 	a->n_steps++;
+	a->has_cascaded |= a->engine->cascades_fire && !step.after &&
+			   net_is_referred(a->commit, row->view);
 	return a->engine->step(a->engine, &step) ?: net_check_memory(a);
 }
 
@@ -169,6 +171,19 @@ static int row_place(struct applying *a, struct net_row *first)
 	return r;
 }
 
+/* Place ROW at its write. A deletion whose cascade fires triggers waits, unless it has some.
+ */
+static int write_place(struct applying *a, struct net_row *row)
+{
+	bool has_triggers;
+	int r;
+
+	if (row->after || !a->engine->cascades_fire)
+		return row_place(a, row);
+	r = net_has_triggers(a, row->write, &has_triggers);
+	return r || !has_triggers ? r : row_place(a, row);
+}
+
 /* A new row stands at its first write, another at its last. Those of cascades follow. */
 int net_store_all(struct applying *a, size_t n_writes)
 {
@@ -178,7 +193,7 @@ int net_store_all(struct applying *a, size_t n_writes)
 		struct net_row *row = a->written[i];
 
 		if (row && (!row->before || row->write == &a->commit->writes[i]))
-			r = row_place(a, row);
+			r = write_place(a, row);
 	}
 	for (size_t i = a->n_changed_stored; !r && i < a->changed.n; i++)
 		r = row_place(a, a->changed.all[i]);

@@ -9,16 +9,15 @@
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/value_decimal.h>
 
-int net_has_triggers(struct applying *a, const struct driver_view *view, bool *ret)
+int net_has_triggers(struct applying *a, const struct driver_write *write, bool *ret)
 {
-	int r;
+	struct net_triggers *known = &a->triggers[write->told->table];
+	int r = 0;
 
-	*ret = false;
-	if (!a->txn->has_triggers || view == a->plain)
-		return 0;
-	r = a->txn->has_triggers(a->txn, view, ret);
-	if (!r && !*ret)
-		a->plain = view;
+	if (!known->is_asked && a->txn->has_triggers)
+		r = a->txn->has_triggers(a->txn, write->view, &known->has_some);
+	known->is_asked = true;
+	*ret = known->has_some;
 	return r;
 }
 
@@ -33,26 +32,29 @@ int net_may_be_stale(struct applying *a, bool *ret)
 	return r;
 }
 
+int net_trigger_since(struct applying *a, const struct net_row *row, size_t index, bool *ret)
+{
+	int r;
+
+	*ret = false;
+	if (row->turn == index)
+		return 0;
+	r = net_may_be_stale(a, ret);
+	if (r || !*ret)
+		return r;
+	for (; !r && a->n_searched < index; a->n_searched++) {
+		r = net_has_triggers(a, &a->commit->writes[a->n_searched], ret);
+		if (*ret)
+			a->last_triggering = a->n_searched + 1;
+	}
+	*ret = a->last_triggering > row->turn;
+	return r;
+}
+
 /* The index behind the last write of ROW. */
 static size_t writes_end(const struct applying *a, const struct net_row *row)
 {
 	return row->write ? (size_t)(row->write - a->commit->writes) + 1 : 0;
-}
-
-/* Whether all triggers so far belong to writes before those that decide on ROW. */
-static int follows_triggers(struct applying *a, const struct net_row *row, bool *ret)
-{
-	bool has_triggers = false;
-	int r = 0;
-
-	*ret = false;
-	if (!row->write || row->is_cleared || a->last_adopted > row->base)
-		return 0;
-	for (size_t i = row->base; !r && !has_triggers && i < writes_end(a, row); i++)
-		if (a->written[i] != row)
-			r = net_has_triggers(a, a->commit->writes[i].view, &has_triggers);
-	*ret = !has_triggers;
-	return r;
 }
 
 static int writes_repeat(struct applying *a, struct net_row *row, struct value *fresh)
@@ -84,10 +86,12 @@ static bool is_written(const struct applying *a, const struct net_row *row, size
 static int refuse_changed(const struct applying *a, const struct net_row *row)
 {
 	const struct schema *schema = row->view->schema;
+	/* After a broken rule, a read would try again without these writes. */
+	const int code = a->commit->is_trial ? CELL_UNIMPLEMENTED : CELL_FAILED_PRECONDITION;
 
-	return cell_fail(a->env->err, CELL_FAILED_PRECONDITION,
+	return cell_fail(a->env->err, code,
 			 "a trigger changes %s with %s, and the transaction writes that row "
-			 "too: write it only after the rows that fire the trigger",
+			 "too: write it in another transaction",
 			 row->view->name,
 			 row_key_print(schema, &schema->keys[0], row->stored, a->env->arena));
 }
@@ -122,15 +126,26 @@ static bool rows_are_same(const struct schema *schema, const struct value *a,
 	return true;
 }
 
+/* Whether the writes of ROW from its base on belong behind all triggers so far. */
+static bool follows_triggers(const struct applying *a, const struct net_row *row)
+{
+	if (!row->write || row->is_cleared || row->spans_trigger ||
+	    a->last_adopted > row->base)
+		return false;
+	if (!a->has_cascaded)
+		return true;
+	/* No read of the program has seen the cascade. A lone sum rests on no read. */
+	return row->write == &a->commit->writes[row->base] &&
+	       row->write->told->kind == TABLE_WRITE_KIND_INCREMENT &&
+	       !write_increments(row->write->told, 0);
+}
+
 /* The engine has FRESH in place of the row's `stored`. */
 static int row_rebase(struct applying *a, struct net_row *row, struct value *fresh)
 {
-	bool is_later;
-	int r = follows_triggers(a, row, &is_later);
+	const int r = follows_triggers(a, row) ? writes_repeat(a, row, fresh)
+					       : columns_merge(a, row, fresh);
 
-	if (r)
-		return r;
-	r = is_later ? writes_repeat(a, row, fresh) : columns_merge(a, row, fresh);
 	if (row->before == row->stored)
 		row->before = fresh;
 	row->stored = fresh;
