@@ -6,9 +6,7 @@
 
 #include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
-
-/* The node's own folder in the state directory. */
-#define DISABLED_FOLDER ".disabled"
+#include <cell/internal/state_data.h>
 
 struct folder_name {
 	char cell[CELL_NAME_MAX + 1];

@@ -6,6 +6,7 @@
 
 #include <cell/internal/checks.h>
 #include <cell/internal/erase.h>
+#include <cell/internal/table/rules.h>
 #include <sqlite.cell.h>
 
 static int check_owner(struct cell_call *call)
@@ -33,6 +34,9 @@ static int files(struct cell_call *call, void *self, struct sqlite_file_list *ou
 			return no_memory(cell_error_slot(call), "a path");
 		r = cell_append(call, out->n_files, out->files, file);
 	}
+	/* One may just have been adopted. */
+	if (out->n_files)
+		rules_note_tables(call);
 	return r;
 }
 

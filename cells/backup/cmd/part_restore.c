@@ -31,6 +31,7 @@
 #include <cell/internal/command_known.h>
 #include <cell/internal/command_node.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/region.h>
@@ -148,7 +149,8 @@ static int cells_enable(struct restoring *it, unsigned roles)
 
 		if (is_due && !path_exists(stage_path(it, saved_mark)))
 			r = cell_switch(it, cell, true);
-		if (r < 0)
+		/* The node refuses to enable a cell that it borrows. */
+		if (r < 0 && (r != CELL_FAILED_PRECONDITION || !facts_have_node_data(facts)))
 			return r;
 	}
 	return 0;
@@ -419,6 +421,37 @@ static int folder_place(struct restoring *it, const char *name)
 	return r;
 }
 
+/* The saved node has borrowed a cell. NAME is that mark. */
+static int borrowed_place(struct restoring *it, const char *name)
+{
+	const char *mark = command_text(it->command, DISABLED_FOLDER "/%s", name);
+	const char *path = part_path(it->part, mark);
+	char lender[128];
+	int r = path_rename(stage_path(it, command_text(it->command, "state/%s", mark)), path,
+			    &it->command->error);
+
+	if (r == 0 && file_read_text(path, lender, sizeof lender) > 0 && *lender != '*')
+		backup_warn(
+			it->command,
+			"%s borrows %.*s from %.*s; if that node has another name now, write it into %s",
+			it->part->node.node, (int)strcspn(name, "."), name,
+			(int)strcspn(lender, "\n"), lender, path);
+	return r;
+}
+
+static int borrowed_place_all(struct restoring *it)
+{
+	const char *folder = stage_path(it, "state/" DISABLED_FOLDER), **names;
+	size_t n = 0;
+	int r = 0;
+
+	if (path_exists(folder))
+		r = backup_list(it->command, folder, "*" BORROWED_SUFFIX, &names, &n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = borrowed_place(it, names[i]);
+	return r;
+}
+
 static int state_sync(struct restoring *it)
 {
 	const char *statedir = it->part->node.statedir;
@@ -450,7 +483,7 @@ static int step_place(struct restoring *it)
 			r = folder_place(it, names[i]);
 	}
 	if (r == 0)
-		r = own_place_folders(it->part, own_of(it));
+		r = own_place_folders(it->part, own_of(it)) ?: borrowed_place_all(it);
 	if (r == 0)
 		r = restored_notify(statedir, &it->command->error);
 	if (r == 0)

@@ -22,6 +22,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/text.h>
 
@@ -40,13 +41,25 @@ static int barrier_wait(struct saving *saving, const char *point)
 	return part_answer(saving->part, json_pack("{s:s}", "point", point));
 }
 
+/* The programs of this node may use another's instance of CELL. That node holds it. */
+static bool is_left_out(struct saving *saving, const char *cell)
+{
+	const char *mark =
+		command_text(saving->command, "%s/" DISABLED_FOLDER "/%s" BORROWED_SUFFIX,
+			     saving->node.statedir, cell);
+
+	if (save_is_without(saving, cell))
+		return true;
+	return path_exists(mark) && !node_runs(command_call(saving->command), cell);
+}
+
 static int cell_start(struct saving *saving, const char *cell)
 {
 	struct cell_call *to = backup_own_cell(command_call(saving->command), cell);
 	struct ops_health_report health;
 	int r;
 
-	if (save_is_without(saving, cell))
+	if (is_left_out(saving, cell))
 		return 0;
 	r = ops_health(cell_within_ms(to, START_MS), &health);
 	return r < 0 ? save_blame(saving, r, cell) : 0;
@@ -90,7 +103,7 @@ static void holds_open(struct saving *saving)
 
 		/* In the backup of one node, a cell that is drained needs no hold. */
 		if (snapshot->hooks->hold_open && (saving->part || snapshot->stores) &&
-		    !save_is_without(saving, snapshot->hooks->cell))
+		    !is_left_out(saving, snapshot->hooks->cell))
 			snapshot->hold = snapshot->hooks->hold_open(call);
 	}
 }

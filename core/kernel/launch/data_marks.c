@@ -2,10 +2,10 @@
 
 #include "../cellcore/watch.h"
 #include "held.h"
-#include "marks.h"
 
 #include <cell/internal/file.h>
 #include <cell/internal/path.h>
+#include <cell/internal/state_data.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -33,7 +33,7 @@ static bool is_here(void *daemon, const struct facts *cell)
 
 static char *path_of(const struct launch *launch, const char *cell, char out[PATH_SIZE])
 {
-	(void)snprintf(out, PATH_SIZE, "%s/" DISABLED_FOLDER "/%s.borrowed",
+	(void)snprintf(out, PATH_SIZE, "%s/" DISABLED_FOLDER "/%s" BORROWED_SUFFIX,
 		       launch->rundir.state, cell);
 	return out;
 }
@@ -112,8 +112,9 @@ int data_marks_check_start(struct launch *launch, const struct kernel_cell *cell
 	r = lender_get(&launch->daemon, facts, &lender, err);
 	if (r < 0 || !lender.is_set)
 		return r;
-	return cell_fail(
-		err, CELL_FAILED_PRECONDITION,
-		"%s has this node's data on %s; to start one here without that, run: rm %s",
-		cell->name, lender.node, path_of(launch, cell->name, path));
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "%s has this node's data on %s; to start empty here, run: rm %s && "
+			 "cell enable %s && cell run %s",
+			 cell->name, lender.node, path_of(launch, cell->name, path),
+			 cell->name, cell->name);
 }

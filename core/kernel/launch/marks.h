@@ -11,8 +11,6 @@
 
 #include "launch.h"
 
-#define DISABLED_FOLDER ".disabled"
-
 bool disabled_has(const struct launch *launch, const char *name);
 
 /* Also for cells that have no file there. 0, or -errno with the path in ERR. */

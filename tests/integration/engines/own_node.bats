@@ -105,6 +105,16 @@ disabled_check() {
 	[[ $output == *"celldb is disabled on ${name[1]}"* ]]
 }
 
+@test "so do those of an adopted file" {
+	servers_start 2
+	second_serves sqlite
+	sqlite3 "$BATS_TEST_TMPDIR/own.db" 'CREATE TABLE note (id INTEGER PRIMARY KEY)'
+	cell -q sqlite adopt notes "$BATS_TEST_TMPDIR/own.db"
+	cell -q disable sqlite
+	run -4 cell sqlite
+	[[ $output == *"sqlite is disabled on ${name[1]}"* ]]
+}
+
 # earlier_check ENGINE NAMESPACE: the state of an earlier release lacks the mark
 earlier_check() {
 	local state
@@ -163,8 +173,7 @@ borrowed_check() {
 	[[ $output == *"$1 has this node's data on ${name[2]}"* ]]
 	cell call notes get '{"id": 1}'
 	sh -c "${output##*run: }"
-	cell -q enable "$1"
-	cell -q run "$1"
+	[ -n "$(cell ps "$1" --json | jq '.instances[]')" ]
 }
 
 @test "a node whose celldb has no tables uses that of another node" { borrowed_check celldb db; }
