@@ -35,8 +35,10 @@ static int postgres_open(struct driver_session *s)
 {
 	struct postgres *postgres = postgres_of(s);
 	struct pg_session *session = NULL;
-	int r = s->is_atomic && !s->own ? doubts_await(s) : 0;
+	int r = s->is_passive || s->replica ? 0 : postgres_refresh_if_late(s->call, postgres);
 
+	if (!r && s->is_atomic && !s->own)
+		r = doubts_await(s);
 	if (r)
 		return r;
 	if (s->replica)

@@ -32,6 +32,7 @@ struct postgres {
 	} hold_pool;
 	bool bypasses_policies; /* as rpc/refresh.c saw it last */
 	int64_t settings_hash;  /* the same */
+	uint64_t refreshed_ms;  /* when it looked */
 	bool has_changed;       /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };
@@ -116,6 +117,8 @@ int postgres_check_visible(struct driver_session *s, const struct driver_view *v
 	"(0, (SELECT oid FROM pg_database WHERE datname = current_database())))"
 /* A job: follow a change of BYPASSRLS, or of the settings for new connections. */
 void postgres_connections_refresh(struct cell_call *call, struct driver *driver);
+/* Do that now for the caller of CALL, if the job has not run lately. Returns as pg_take(). */
+int postgres_refresh_if_late(struct cell_call *call, struct postgres *postgres);
 
 /* ---- rpc/commit.c ---- */
 

@@ -14,3 +14,11 @@ sleeps_per_100_calls() {
 	echo "$(($(sleeps "$1") - before)) sleeps in $calls calls" >&2
 	echo $((($(sleeps "$1") - before) * 100 / calls))
 }
+
+# rests PID: it does not wake during 3 s, so no timer of a second runs
+rests() {
+	local before
+	before=$(sleeps "$1")
+	! until_so 3 has_woken "$1" "$before"
+}
+has_woken() { [ "$(sleeps "$1")" != "$2" ]; }

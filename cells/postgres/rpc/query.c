@@ -723,8 +723,11 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	int r = fault ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", fault) : 0;
 
 	driver_expire(call, &postgres->driver, in->text);
-	r = r ? r : pg_take(call, postgres->pg, true, &q.session);
-	r = r ? r : query_in(&q);
+	if (!r)
+		r = postgres_refresh_if_late(call, postgres)
+			    ?: pg_take(call, postgres->pg, true, &q.session);
+	if (!r)
+		r = query_in(&q);
 	if (r && q.session)
 		refusal = *pg_fault(q.session);
 	pg_give(q.session);

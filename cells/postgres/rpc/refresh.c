@@ -6,6 +6,10 @@
 #include "../postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
+
+/* The job runs each second, but seldom in an idle cell. */
+#define LATE_MS 1500
 
 /* Returns whether that is a change. */
 static bool bypass_note(struct postgres *postgres, bool bypasses)
@@ -29,21 +33,39 @@ static void settings_note(struct postgres *postgres, int64_t hash)
 	pg_reconnect(postgres->held);
 }
 
-void postgres_connections_refresh(struct cell_call *call, struct driver *driver)
+/* Fails only if there is no connection. */
+static int refresh(struct cell_call *call, struct postgres *postgres)
 {
-	struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	const struct pg_result *result;
 	struct pg_session *session;
+	const int r = pg_take(call, postgres->pg, false, &session);
 
-	if (pg_take(call, postgres->pg, false, &session))
-		return;
+	if (r)
+		return r;
 	if (pg_do(call, session, BYPASSES_HEAD ", " SETTINGS_HASH BYPASSES_TAIL, NULL, 0,
 		  &result) == 0 &&
 	    pg_rows(result)) {
 		(void)bypass_note(postgres, pg_integer(result, 0, 0));
 		settings_note(postgres, pg_integer(result, 0, 1));
 	}
+	postgres->refreshed_ms = now_ms;
 	pg_give(session);
+	return 0;
+}
+
+void postgres_connections_refresh(struct cell_call *call, struct driver *driver)
+{
+	(void)refresh(call, cell_container_of(driver, struct postgres, driver));
+}
+
+int postgres_refresh_if_late(struct cell_call *call, struct postgres *postgres)
+{
+	const bool is_own_job = cell_call_peer(call) == cell_call_peer(postgres->driver.call);
+
+	if (is_own_job || clock_ms(CLOCK_MONOTONIC) < postgres->refreshed_ms + LATE_MS)
+		return 0;
+	return refresh(call, postgres);
 }
 
 int postgres_check_visible(struct driver_session *s, const struct driver_view *view)

@@ -19,14 +19,6 @@ teardown() {
 	node_stop
 }
 
-# rests PID: it does not wake during 3 s, so no timer of a second runs
-rests() {
-	local before
-	before=$(sleeps "$1")
-	! until_so 3 has_woken "$1" "$before"
-}
-has_woken() { [ "$(sleeps "$1")" != "$2" ]; }
-
 @test "the cell of an idle program with an outbox stops polling" {
 	transfer 1
 	until_so 60 rests "$(node_pids "$database")"

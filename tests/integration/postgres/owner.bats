@@ -5,6 +5,7 @@
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
+load "$CELL_TOP/tests/lib/wakeups"
 
 setup() {
 	compile_setup
@@ -110,6 +111,11 @@ zone_is() { for _ in {1..10}; do [ "$(./shop)" = "$1" ] || return; done; }
 	until_so 30 zone_is Asia/Tokyo
 	sql "ALTER ROLE CURRENT_USER SET timezone = 'Europe/Berlin'"
 	until_so 30 zone_is Europe/Berlin
+
+	# An idle cell looks seldom, so its first call must do that.
+	until_so 60 rests "$(node_pids postgres)"
+	sql "ALTER ROLE CURRENT_USER SET timezone = 'Asia/Tokyo'"
+	zone_is Asia/Tokyo
 }
 
 @test "a time is the same instant in each column, and SQL converts as psql does" {
