@@ -20,6 +20,9 @@
 	"pg_trigger WHERE tgrelid = ANY (ARRAY(SELECT relid::oid "                           \
 	"FROM pg_partition_tree($1::text::regclass)) || $1::text::regclass::oid) "           \
 	"AND tgenabled <> 'R'"
+/* A foreign key acts on its children through these internal triggers of the parent. */
+#define ACTS_ON_UPDATE_SQL "tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_upd'"
+#define ACTS_ON_DELETE_SQL "tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_del'"
 #define TREE_SQL                                                                             \
 	"WITH tree (id) AS (SELECT $1::text::regclass UNION "                                \
 	"SELECT relid FROM pg_partition_tree($1::text::regclass)), "                         \
@@ -61,13 +64,9 @@ const char adopted_triggers_sql[] =
 	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM " TRIGGERS_SQL
 	" AND " FIRES_SQL;
 
-/* A foreign key acts on its children through these internal triggers of the parent. */
-#define ACTS_ON_UPDATE_SQL "tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_upd'"
-#define ACTS_ON_DELETE_SQL "tgfoid::regproc::text ~ '^.RI_FKey_(cascade|set).*_del'"
-
 const char adopted_effects_sql[] =
-	"SELECT " FIRES_SQL " FROM " TRIGGERS_SQL " AND (" FIRES_SQL " OR " ACTS_ON_UPDATE_SQL
-	") ORDER BY 1 DESC";
+	"SELECT " FIRES_SQL ", cardinality(tgattr::int2[]) > 0 FROM " TRIGGERS_SQL
+	" AND (" FIRES_SQL " OR " ACTS_ON_UPDATE_SQL ") ORDER BY 2 DESC, 1 DESC";
 
 const char adopted_cascades_sql[] =
 	"WITH RECURSIVE below (id) AS (SELECT tgconstrrelid FROM " TRIGGERS_SQL
@@ -234,6 +233,20 @@ static int triggers_read(struct driver_session *s, const struct driver_view *vie
 	return triggers_may_act(s, view, &traits->acts_on_inserts);
 }
 
+/* The triggers that a cascade fires count as the parent's. */
+static int cascades_read(struct driver_session *s, const struct driver_view *view,
+			 struct query_traits *traits)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	const int r =
+		pg_do(s->call, s->connection, adopted_cascades_sql, &relation, 1, &result);
+
+	if (!r && pg_rows(result))
+		traits->changes_rows = traits->changes_others = true;
+	return r;
+}
+
 static bool has_column(const struct driver_view *view, const char *name)
 {
 	for (size_t i = 0; i < view->schema->n_columns; i++)
@@ -274,7 +287,11 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 		traits->changes_rows = true;
 		traits->compares_loosely |= view->schema->columns[i].is_key;
 	}
-	return traits->changes_others ? triggers_read(s, view, traits) : 0;
+	if (traits->cascades && !(traits->changes_rows && traits->changes_others))
+		r = cascades_read(s, view, traits);
+	if (r || !traits->changes_others)
+		return r;
+	return triggers_read(s, view, traits);
 }
 
 /* ---- which writes are compared ---- */
@@ -331,8 +348,10 @@ bool adopted_needs_row(const struct committing *c, const struct driver_write *wr
 {
 	const struct driver_view *view = write->view;
 
-	if (!view->is_adopted || !replaces_row(write->told))
+	if (!adopted_minds_columns(view) || !replaces_row(write->told))
 		return false;
+	if (!view->is_adopted)
+		return true;
 	if (view->is_external && write->told->kind == TABLE_WRITE_KIND_PUT)
 		return true;
 	/* Only an upsert shows which row has the key that the server computes. */

@@ -14,7 +14,7 @@ driver_traits_fn adopted_traits;
 extern const char adopted_triggers_sql[];
 /*
  * It gives rows if that relation has such triggers, or if an update cascades to other rows.
- * The first row says whether it has triggers.
+ * The first row says whether it has triggers, and whether one is for some columns only.
  */
 extern const char adopted_effects_sql[];
 /* It gives a row if a deletion there cascades to a table that has such triggers. */
@@ -38,6 +38,12 @@ int adopted_reaches_table(struct driver_session *s, const struct driver_view *vi
 
 /* Before the transaction: read which columns are guarded, if the commit needs that. Waits. */
 int adopted_prepare(struct committing *c);
+
+/* Whether an update of VIEW must name only the columns that it changes. */
+static inline bool adopted_minds_columns(const struct driver_view *view)
+{
+	return view->is_adopted || view->now->has_column_triggers;
+}
 
 /* Whether WRITE must be compared with its stored row. */
 bool adopted_needs_row(const struct committing *c, const struct driver_write *write);

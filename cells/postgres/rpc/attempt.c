@@ -22,12 +22,18 @@
 
 static int take_effects(struct committing *c, size_t table, const struct pg_result *result)
 {
+	const struct driver_view *view = c->commit->views[table];
+
 	if (!pg_rows(result))
 		return 0;
 	c->changes_others = true;
 	if (pg_integer(result, 0, 0) && exec_assumes_plain(c, table))
-		return exec_refuse_new_trigger(c, c->commit->views[table]);
-	return 0;
+		return exec_refuse_new_trigger(c, view);
+	if (!pg_integer(result, 0, 1) || adopted_minds_columns(view))
+		return 0;
+	/* The writes of this trip may have named all columns. */
+	view->now->has_column_triggers = c->needs_repeat = true;
+	return cell_refuse(c->call, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT, view->name);
 }
 
 /* The server cascades at once, but the program's later reads have not seen those triggers. */
@@ -165,6 +171,19 @@ static bool gets_values(const struct committing *c, size_t table)
 	return false;
 }
 
+/* Whether a stored row of Cell's table TABLE may get new values. */
+static bool updates_own(const struct committing *c, size_t table)
+{
+	if (c->commit->views[table]->is_adopted)
+		return false;
+	for (size_t i = 0; i < c->in->n_writes; i++)
+		if (c->in->writes[i].table == table &&
+		    c->in->writes[i].kind != TABLE_WRITE_KIND_INSERT &&
+		    !driver_write_deletes(&c->commit->writes[i]))
+			return true;
+	return false;
+}
+
 /* Whether a row of Cell's table TABLE is deleted, and then a stored row may be replaced. */
 static bool deletes_before_update(const struct committing *c, size_t table)
 {
@@ -209,7 +228,8 @@ static int add_checks(struct committing *c, struct trip *trip)
 	for (size_t t = 0; !r && t < c->commit->n_views; t++) {
 		const struct driver_view *view = c->commit->views[t];
 
-		if (reorders || exec_assumes_plain(c, t) || trip_may_read_ahead(c, t))
+		if (reorders || exec_assumes_plain(c, t) || updates_own(c, t) ||
+		    trip_may_read_ahead(c, t))
 			r = add_check(c, trip, STEP_EFFECTS, t, adopted_effects_sql);
 		if (!r && deletes_before_update(c, t))
 			r = add_check(c, trip, STEP_CASCADES, t, adopted_cascades_sql);

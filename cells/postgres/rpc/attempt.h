@@ -59,6 +59,7 @@ struct committing {
 	bool is_strict;
 	bool wants_strict; /* the next attempt must be */
 	bool met_locker;   /* attempt_lock_writes() has failed; a new snapshot may do */
+	bool needs_repeat; /* it has learnt what its statements should have heeded */
 	bool is_as_given;  /* its one write is a lone insert, and the server has changed
 			      nothing */
 	/* For hold.h: */

@@ -55,7 +55,8 @@ void attempt_note_failure(struct committing *c, int r)
 
 	plan->fault = *pg_fault(c->session);
 	plan->is_strict |= c->wants_strict;
-	c->commit->may_retry = may_run_again(c, r) || c->wants_strict || c->met_locker;
+	c->commit->may_retry =
+		may_run_again(c, r) || c->wants_strict || c->met_locker || c->needs_repeat;
 }
 
 static int attempt_plain(struct committing *c, const struct commit_plan *plan)

@@ -121,6 +121,17 @@ static int park(struct reordering *it, const struct net_step *step)
 	return pg_do(call, it->c->session, strbuf_text(&sql), values, key->n + 1, NULL);
 }
 
+static const char *step_describe(const struct net_step *step)
+{
+	if (step->is_detaching)
+		return "an UPDATE for a deleted row, whose children stay until the commit: delete "
+		       "it last, or use two transactions";
+	if (step->is_parking)
+		return NET_PARKING_TEXT;
+	return "an UPDATE for a row that is deleted and inserted again: update the row, or use "
+	       "two transactions";
+}
+
 /* The owner's triggers must see only what the program has written. */
 static int step_check(struct reordering *it, const struct net_step *step)
 {
@@ -137,13 +148,9 @@ static int step_check(struct reordering *it, const struct net_step *step)
 		it->plain = step->view;
 	if (r || !*name)
 		return r;
-	return cell_refuse(
-		it->c->call, CELL_FAILED_PRECONDITION, "the trigger %s of %s would see %s",
-		name, step->view->name,
-		step->is_parking
-			? NET_PARKING_TEXT
-			: "an UPDATE for a row that is deleted and inserted again: update the "
-			  "row, or use two transactions");
+	return cell_refuse(it->c->call, CELL_FAILED_PRECONDITION,
+			   "the trigger %s of %s would see %s", name, step->view->name,
+			   step_describe(step));
 }
 
 static int step_add(struct net_engine *engine, const struct net_step *step)

@@ -287,6 +287,8 @@ static int parameters_make(struct committing *c, const struct driver_write *writ
 			r = floats_keep(c, view, i, found, &values[i], &(*ret)[i]);
 	if (!view->is_adopted)
 		named.told = triggered_find(c, write);
+	if (!named.told && adopted_minds_columns(view))
+		named.told = write->told;
 	if (r || !named.told)
 		return r;
 	if (c->steps)
@@ -306,7 +308,7 @@ static enum table_write_kind kind_choose(struct committing *c,
 {
 	const enum table_write_kind kind = write->told->kind;
 
-	if (!write->view->is_adopted || kind > TABLE_WRITE_KIND_INSERT)
+	if (!adopted_minds_columns(write->view) || kind > TABLE_WRITE_KIND_INSERT)
 		return kind;
 	if (kind == TABLE_WRITE_KIND_PUT && found && pg_rows(found))
 		return TABLE_WRITE_KIND_UPDATE;

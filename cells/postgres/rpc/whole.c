@@ -256,6 +256,9 @@ int whole_write(struct committing *c, size_t *at)
 	}
 	c->n_single = *at + whole.n_rows;
 	r = exec_trigger_find(c, whole.view, TRIGGER_AFTER_ROW, events, &after);
+	/* In one statement, the server refuses it if such a trigger changes a later row. */
+	if (!r && !*after && events == TRIGGER_ON_UPDATE)
+		r = exec_trigger_find(c, whole.view, TRIGGER_BEFORE_ROW, events, &after);
 	if (!r && !*after && whole.view->is_adopted && events & TRIGGER_ON_INSERT)
 		r = self_reference_find(c, whole.view, &refers_to_itself);
 	if (!r && (*after || refers_to_itself) && has_excluded)

@@ -412,15 +412,19 @@ static int read_run(struct cell_call *call, void *driver, const struct query_req
 }
 
 static const char traits_sql[] =
-	"SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger' "
-	"AND tbl_name = ?1 COLLATE NOCASE), "
+	"SELECT EXISTS (WITH RECURSIVE below (name) AS (SELECT ?1 UNION SELECT c.name "
+	"FROM below, sqlite_schema c, pragma_foreign_key_list(c.name) f WHERE c.type = 'table' "
+	"AND f.\"table\" = below.name COLLATE NOCASE "
+	"AND f.on_delete NOT IN ('NO ACTION', 'RESTRICT')) SELECT 1 FROM sqlite_schema "
+	"WHERE type = 'trigger' AND tbl_name COLLATE NOCASE IN below), "
 	"EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE "
 	"AND sql LIKE '%COLLATE%'), "
 	"coalesce(max(k.on_update NOT IN ('NO ACTION', 'RESTRICT') AND k.\"to\" NOT IN "
 	"(SELECT name FROM pragma_table_info(?1) WHERE pk)), 0), "
 	"coalesce(max(k.on_delete NOT IN ('NO ACTION', 'RESTRICT')), 0), "
 	"EXISTS (SELECT 1 FROM pragma_foreign_key_list(?1) "
-	"WHERE on_delete NOT IN ('NO ACTION', 'RESTRICT')) "
+	"WHERE on_delete NOT IN ('NO ACTION', 'RESTRICT')), "
+	"EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger') "
 	"FROM sqlite_schema t, pragma_foreign_key_list(t.name) k "
 	"WHERE t.type = 'table' AND k.\"table\" = ?1 COLLATE NOCASE";
 
@@ -428,11 +432,13 @@ static const char traits_sql[] =
 static void traits_take(const struct driver_view *view, const struct query_value *row,
 			struct query_traits *traits)
 {
+	/* The triggers that a cascade fires count as the parent's. */
 	traits->changes_rows = row[0].integer;
 	traits->compares_loosely = row[1].integer;
 	traits->changes_others = traits->changes_rows || row[2].integer;
 	/* Cell itself follows the references of an adopted table that the file lacks. */
 	traits->cascades = row[3].integer || !view->is_external;
+	traits->changes_others |= !view->is_external && row[5].integer;
 	traits->follows |= row[4].integer != 0;
 }
 

@@ -59,6 +59,8 @@ static void hold_close(struct txn_origin *origin)
 	const struct cell_error error = *slot;
 
 	(void)cell_stream_end(cell_steal(&origin->hold), NULL);
+	/* The hold has locks, and the program may not wait again for a long time. */
+	runtime_flush(origin->call.root->rt);
 	*slot = error;
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A trigger that its owner adds to a table of Cell's may count in another row.
+# The trigger of one row may count in another. No transaction may undo that.
 # shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
 
 load "$CELL_TOP/tests/lib/engine"
@@ -15,13 +15,43 @@ teardown() {
 	node_stop
 }
 
-# counters_build ENGINE [SETTING]: the setting is PostgreSQL's
-counters_build() {
+# engine_use ENGINE [SETTING]: the setting is PostgreSQL's
+engine_use() {
 	engine_choose "$1"
 	[ "$1" != postgres ] || postgres_start "${@:2}"
 	cell -q run "$1"
-	sed "$to_engine" "$BATS_TEST_DIRNAME/counters.c" >shop.c
+	[ "$1" = postgres ] || sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
+}
+
+# counters_build [SED-SCRIPT]
+counters_build() {
+	sed "${1:-}; $to_engine" "$BATS_TEST_DIRNAME/counters.c" >shop.c
 	cellc $flags -o shop shop.c $libs
+}
+
+# The same program, on tables of another owner.
+external_build() {
+	local id='id bigint NOT NULL PRIMARY KEY' n='bigint NOT NULL'
+	local tables="CREATE TABLE tally ($id, n $n, other $n); CREATE TABLE post ($id);
+		CREATE TABLE line ($id, tally $n REFERENCES tally ON DELETE CASCADE, n $n);
+		CREATE TABLE reply ($id, post $n REFERENCES post ON DELETE CASCADE)"
+	if [ "$database" = postgres ]; then
+		sql "$tables"
+	else
+		sqlite3 owner.db "$tables"
+		cell -q sqlite adopt shop owner.db
+	fi
+	counters_build 's/db::table/&(external = true)/; s/\[\[db::ref.*\]\]//'
+}
+
+# trigger NAME EVENT TABLE CONDITION STATEMENT
+trigger() {
+	if [ "$database" = sqlite ]; then
+		sql "CREATE TRIGGER $1 AFTER $2 ON $3 WHEN $4 BEGIN $5; END"
+		return
+	fi
+	sql "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $5; RETURN new; END';
+		CREATE TRIGGER $1 ${timing:-AFTER} $2 ON $3 FOR EACH ROW WHEN ($4) EXECUTE FUNCTION $1()"
 }
 
 rows_reset() {
@@ -46,7 +76,6 @@ counts_are() {
 
 adds() { echo "UPDATE tally SET n = n + $1 WHERE id = 2"; }
 
-# counts_check: the caller has `trigger NAME EVENT TABLE CONDITION STATEMENT`
 counts_check() {
 	trigger changed UPDATE line true "$(adds 100)"
 	trigger added INSERT line true "$(adds 1000)"
@@ -112,19 +141,98 @@ counts_check() {
 }
 
 @test "a transaction loses nothing that a trigger of PostgreSQL has counted" {
-	counters_build postgres
-	trigger() {
-		sql "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $5; RETURN NULL; END';
-			CREATE TRIGGER $1 AFTER $2 ON $3 FOR EACH ROW WHEN ($4) EXECUTE FUNCTION $1()"
-	}
+	engine_use postgres
+	counters_build
 	counts_check
+	rows_reset
+	run ! ./shop d3 E1
+	[[ $output == *'rolled of tally would see an UPDATE for a deleted row'*'delete it last'* ]]
+	./shop E1 d3
 }
 
 @test "a transaction loses nothing that a trigger of SQLite has counted" {
-	counters_build sqlite
-	sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
-	trigger() { sql "CREATE TRIGGER $1 AFTER $2 ON $3 WHEN $4 BEGIN $5; END"; }
+	engine_use sqlite
+	counters_build
 	counts_check
+}
+
+cascade_check() {
+	trigger followed DELETE reply true "$(adds 100)"
+	counts_are <<-TXT
+		101 x1 u2
+		101 x1 e2
+		102 u2 x1 u2
+	TXT
+}
+
+@test "a read sees the trigger that a cascade of PostgreSQL's owner fires" {
+	engine_use postgres
+	external_build
+	cascade_check
+}
+
+@test "a read sees the trigger that a cascade of SQLite's owner fires" {
+	engine_use sqlite
+	external_build
+	cascade_check
+}
+
+@test "a trigger for one column of Cell's table does not fire for another" {
+	engine_use postgres
+	counters_build
+	rows_reset
+	./shop i1 u1
+	trigger picky 'UPDATE OF other' tally 'new.id = 1' "$(adds 10)"
+	counts_are <<-TXT
+		0 i1
+		0 u1
+		0 e1
+		0 i1 p1
+		0 D1 i1 P2
+		10 m1
+		20 m1 u1 p1
+	TXT
+}
+
+# later_row_check TEXT: the trigger of the line 1 changes the line 3
+later_row_check() {
+	rows_reset
+	trigger stamped UPDATE line true "$(adds 1)"
+	./shop I3 A1
+	[ "$(sql 'SELECT n FROM line ORDER BY id' | xargs)" = '1 2' ]
+	timing=BEFORE trigger carried UPDATE line 'new.id = 1' 'UPDATE line SET n = n + 100 WHERE id = 3'
+	sql "DROP TRIGGER stamped$([ "$database" = sqlite ] || echo ' ON line')"
+	./shop I1 A2
+	run ! ./shop A1
+	[[ $output == *"$1"* ]]
+	[ "$(sql 'SELECT n FROM line ORDER BY id' | xargs)" = '2 103' ]
+}
+
+@test "an exec fails if a trigger changes one of its later rows, in Cell's SQLite table" {
+	engine_use sqlite
+	counters_build
+	later_row_check 'a trigger changes line with id 3 before the exec writes it'
+}
+
+@test "the same holds in an owner's SQLite table" {
+	engine_use sqlite
+	external_build
+	later_row_check 'a trigger changes line with id 3 before the exec writes it'
+}
+
+@test "the same holds for a BEFORE trigger of PostgreSQL" {
+	engine_use postgres
+	external_build
+	later_row_check 'line with several rows'
+}
+
+@test "a failed commit frees its rows, although the program makes no further call" {
+	engine_use postgres
+	external_build
+	rows_reset
+	trigger changed UPDATE line true "$(adds 100)"
+	AFTERWARDS="$PG_BIN/psql -Xqc 'SET lock_timeout = 10000' -c 'UPDATE line SET n = 7'" ./shop I1 u2 i9
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 200 ]
 }
 
 # statements_of STEP...: R for each row that the commit reads, and W for each that it writes
@@ -136,7 +244,8 @@ statements_of() {
 }
 
 @test "PostgreSQL is asked for the rows of all sums at once, unless one may change another" {
-	counters_build postgres log_statement=all
+	engine_use postgres log_statement=all
+	counters_build
 	rows_reset
 	[ "$(statements_of e1 E1 i2)" = RRRWWW ]
 

@@ -1,4 +1,7 @@
-/* counters STEP...: make the steps in one transaction. A step is a letter and an id. */
+/*
+ * counters STEP...: make the steps in one transaction. A step is a letter and an id.
+ * The command $AFTERWARDS then runs, and gives the exit status.
+ */
 #include <cell/cell.h>
 
 #include <stdlib.h>
@@ -29,6 +32,9 @@ int tally_add(struct cell_call *call, int64_t id);
 [[db::exec("UPDATE line SET n = n + 1 WHERE id = $1")]]
 int line_add(struct cell_call *call, int64_t id);
 
+[[db::exec("UPDATE line SET n = n + 1 WHERE id >= $1")]]
+int lines_add(struct cell_call *call, int64_t first);
+
 static int get_and_update(struct cell_call *call, int64_t id)
 {
 	struct tally row;
@@ -51,6 +57,7 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 	case 'd': return tally_delete(call, id);
 	case 'I': return line_increment_n(call, id, 1);
 	case 'E': return line_add(call, id);
+	case 'A': return lines_add(call, id);
 	case 'P': return line_insert(call, &(struct line){ .id = id, .tally = 2 });
 	case 'D': return line_delete(call, id);
 	case 'x': return post_delete(call, id);
@@ -70,6 +77,9 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 int main(int, char **argv)
 {
 	struct cell_call *call = cell_open("shop");
+	const int err = steps_make(call, argv + 1);
 
-	return cell_exit(call, steps_make(call, argv + 1));
+	if (getenv("AFTERWARDS"))
+		return system(getenv("AFTERWARDS")) != 0;
+	return cell_exit(call, err);
 }

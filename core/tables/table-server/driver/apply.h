@@ -52,6 +52,8 @@ struct applying {
 	struct net_triggers {
 		bool is_asked, has_some;
 	} *triggers; /* for each table of the request */
+	struct value *
+		*seen; /* for the writes of an exec on an adopted table: see exec_begin() */
 	bool knows_effects, changes_others;
 	size_t n_steps;         /* writes that the engine has got */
 	size_t n_searched;      /* writes whose tables are in TRIGGERS */
@@ -123,6 +125,12 @@ int net_may_be_stale(struct applying *a, bool *ret);
  * anew. CELL_FAILED_PRECONDITION if their order against the trigger is lost.
  */
 int net_rebase(struct applying *a, struct net_row *row);
+/* An exec has computed WRITE, and then the trigger of one of its earlier rows has changed it.
+ */
+int net_refuse_overtaken(const struct applying *a, const struct driver_write *write);
+/* Whether the rows A and B of VIEW have the same values. Either may be NULL. */
+bool net_rows_are_same(const struct driver_view *view, const struct value *a,
+		       const struct value *b);
 
 /* ---- net_order.c ---- */
 

@@ -294,6 +294,52 @@ static int duplicate_try(struct applying *a, const struct driver_write *write,
 	return a->engine->send(a->engine);
 }
 
+/* The place of the write INDEX in an exec whose table has triggers, from 1. Otherwise 0. */
+static size_t place_of(const struct applying *a, size_t index)
+{
+	if (index >= a->commit->in->n_writes)
+		return 0;
+	return write_flag_number(a->commit->writes[index].told, WRITE_FLAG_ROW);
+}
+
+/*
+ * An exec of several rows begins at FIRST. It has computed them behind all earlier writes, so
+ * only its own triggers may change them from here on. A server gets them in one statement.
+ */
+static int exec_begin(struct applying *a, size_t first)
+{
+	const struct driver_write *writes = a->commit->writes;
+	int r = has_pending_cascade(a) ? 0 : settle(a, first);
+
+	if (r || !writes[first].view->is_adopted)
+		return r;
+	if (!a->seen)
+		a->seen = cell_arena_calloc(a->env->arena, a->commit->in->n_writes,
+					    sizeof *a->seen);
+	if (!a->seen)
+		return no_memory(a->env->err, "the rows of an exec");
+	for (size_t i = first + 1; !r && place_of(a, i) == i - first + 1; i++)
+		if (writes[i].told->kind == TABLE_WRITE_KIND_INCREMENT)
+			r = stored_read(a, &writes[i], writes[i].values, &a->seen[i]);
+	return r;
+}
+
+/* Refuse the write INDEX of such an exec, if a trigger has made ROW of what it has seen. */
+static int exec_check_row(struct applying *a, size_t index, const struct net_row *row)
+{
+	const struct driver_write *write = &a->commit->writes[index];
+
+	if (!a->seen || !a->seen[index] ||
+	    net_rows_are_same(row->view, a->seen[index], row->after))
+		return 0;
+	/* An upsert may meet a row twice. */
+	for (size_t i = index + 1 - place_of(a, index); i < index; i++)
+		if (a->written[i] && driver_key_compare(row->view->schema->keys,
+							a->written[i]->key, row->key) == 0)
+			return 0;
+	return net_refuse_overtaken(a, write);
+}
+
 static int write_make(struct applying *a, size_t index)
 {
 	const struct driver_write *write = &a->commit->writes[index];
@@ -307,6 +353,8 @@ static int write_make(struct applying *a, size_t index)
 		r = earlier_store(a, index, &row);
 	else if (!r && !row->after)
 		r = missing_await(a, index, &row);
+	if (!r)
+		r = exec_check_row(a, index, row);
 	if (r)
 		return r;
 	/* The server may have a row that has expired. */
@@ -423,6 +471,19 @@ static void replies_share(const struct applying *a)
 			commit->rows[i] = commit->rows[a->written[i]->write - commit->writes];
 }
 
+static int write_take(struct applying *a, size_t index)
+{
+	int r = 0;
+
+	if (!apply_has_server(a) && place_of(a, index) == 1 && place_of(a, index + 1) == 2)
+		r = exec_begin(a, index);
+	if (r)
+		return r;
+	if (a->commit->writes[index].view->is_adopted)
+		return write_adopted(a, index);
+	return write_make(a, index);
+}
+
 int net_apply(struct net_engine *engine)
 {
 	struct driver_commit *commit = engine->txn->commit;
@@ -443,12 +504,8 @@ int net_apply(struct net_engine *engine)
 		return no_memory(a.env->err, "a commit of %zu writes", n);
 	if (engine->is_quick)
 		r = reference_find_needed(&a);
-	for (size_t i = 0; !r && i < n; i++) {
-		if (commit->writes[i].view->is_adopted)
-			r = write_adopted(&a, i);
-		else
-			r = write_make(&a, i);
-	}
+	for (size_t i = 0; !r && i < n; i++)
+		r = write_take(&a, i);
 	if (!r)
 		r = settle(&a, n);
 	if (!r && engine->send)

@@ -200,7 +200,8 @@ int net_park(struct applying *a, struct net_row *row, const struct schema_key *k
 	const struct schema *schema = row->view->schema;
 	struct net_step step = { .view = row->view,
 				 .stored = row->stored,
-				 .is_parking = true };
+				 .is_parking = true,
+				 .is_detaching = !row->after };
 	struct parking p = { .row = row };
 	int r = driver_row_new(a->env, row->view, &p.values);
 

@@ -8,6 +8,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/value_decimal.h>
+#include <cell/internal/table/write_flags.h>
 
 int net_has_triggers(struct applying *a, const struct driver_write *write, bool *ret)
 {
@@ -117,13 +118,24 @@ static int columns_merge(struct applying *a, struct net_row *row, const struct v
 			  a->env->err);
 }
 
-static bool rows_are_same(const struct schema *schema, const struct value *a,
-			  const struct value *b)
+bool net_rows_are_same(const struct driver_view *view, const struct value *a,
+		       const struct value *b)
 {
-	for (size_t i = 0; i < schema->n_columns; i++)
+	if (!a || !b)
+		return a == b;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
 		if (!value_is_same(&a[i], &b[i]))
 			return false;
 	return true;
+}
+
+int net_refuse_overtaken(const struct applying *a, const struct driver_write *write)
+{
+	return cell_fail(
+		a->env->err, CELL_FAILED_PRECONDITION,
+		"a trigger changes %s with %s before the exec writes it: get and update "
+		"each row in a transaction",
+		write->view->name, driver_write_print(a->commit, write));
 }
 
 /* Whether the writes of ROW from its base on belong behind all triggers so far. */
@@ -176,7 +188,10 @@ int net_rebase(struct applying *a, struct net_row *row)
 		return 0;
 	}
 	r = driver_row_unseal(a->env, view, fresh.values, &fresh.values);
-	if (r || rows_are_same(view->schema, row->stored, fresh.values))
+	if (r || net_rows_are_same(view, row->stored, fresh.values))
 		return r;
+	if (!apply_has_server(a) && row->write &&
+	    write_flag_number(row->write->told, WRITE_FLAG_ROW) > 1)
+		return net_refuse_overtaken(a, row->write);
 	return row_rebase(a, row, fresh.values);
 }

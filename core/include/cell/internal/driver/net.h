@@ -25,6 +25,8 @@ struct net_step {
 	struct value *before;             /* for the log: STORED as it was before parking */
 	bool is_replaced;                 /* the commit has deleted it, and made it again */
 	bool is_parking;                  /* it sets only COLUMN, and is not logged */
+	bool is_detaching; /* that parking keeps a cascade from the children of a deleted row
+			    */
 	uint16_t column;
 };
 

@@ -45,13 +45,14 @@ struct driver_view {
 	_Atomic bool has_unopened; /* of NOW: a value has not opened with this node's keys */
 	_Atomic bool is_partial;   /* of NOW: the owner has columns or fields that it lacks */
 
-	/* Only the loop uses these six, and it may change them. */
-	uint64_t guards_read_us; /* when is_guarded of its columns was last set */
-	bool keys_fit;           /* its rows need no further look: see driver_keys_check() */
-	bool expiry_waits;       /* as in its record */
-	bool has_checked_order;  /* the engine has looked for an index that scans need */
-	bool has_inserted;       /* see driver_external_note_insert() */
-	bool has_program;        /* a program that knows of the expiry has used the table */
+	/* Only the loop uses these seven, and it may change them. */
+	uint64_t guards_read_us;  /* when is_guarded of its columns was last set */
+	bool keys_fit;            /* its rows need no further look: see driver_keys_check() */
+	bool expiry_waits;        /* as in its record */
+	bool has_checked_order;   /* the engine has looked for an index that scans need */
+	bool has_inserted;        /* see driver_external_note_insert() */
+	bool has_program;         /* a program that knows of the expiry has used the table */
+	bool has_column_triggers; /* of NOW: Cell's table has had one for UPDATE OF */
 
 	/* The engine's `bind` sets the rest, in ARENA. */
 	void *own;
