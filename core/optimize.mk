@@ -103,7 +103,7 @@ SMALL_SOURCES += $(wildcard core/compiler/libcellgen/*.c)
 # Libraries do the hashing and the encryption for these.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal)
 # These send the steps of a transaction, and wait for PostgreSQL.
-SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/pg rpc/attempt rpc/commit rpc/group rpc/lone rpc/trip_read rpc/trip_write)
+SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/pg rpc/attempt rpc/commit rpc/effects rpc/group rpc/lone rpc/trip_read rpc/trip_write)
 # These serve a tap, a migration or a caller that waits its turn.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,migrate_shared tapped turns)
 # These run once for a request, which then waits for a database.

@@ -2,6 +2,7 @@
 
 #include "../partition.h"
 #include "adopted.h"
+#include "effects.h"
 #include "exec.h"
 #include "limits.h"
 #include "log.h"
@@ -19,35 +20,6 @@
 #include <string.h>
 
 /* ---- the writes ---- */
-
-static int take_effects(struct committing *c, size_t table, const struct pg_result *result)
-{
-	const struct driver_view *view = c->commit->views[table];
-
-	if (!pg_rows(result))
-		return 0;
-	c->changes_others = true;
-	if (pg_integer(result, 0, 0) && exec_assumes_plain(c, table))
-		return exec_refuse_new_trigger(c, view);
-	if (!pg_integer(result, 0, 1) || adopted_minds_columns(view))
-		return 0;
-	/* The writes of this trip may have named all columns. */
-	view->now->has_column_triggers = c->needs_repeat = true;
-	return cell_refuse(c->call, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT, view->name);
-}
-
-/* The server cascades at once, but the program's later reads have not seen those triggers. */
-static int take_cascades(struct committing *c, const struct pg_result *result)
-{
-	if (!pg_rows(result))
-		return 0;
-	c->changes_others = c->cascades_fire = true;
-	if (reorder_is_strict(c))
-		return 0;
-	c->wants_strict = true;
-	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-			   "a cascade must wait for the other writes");
-}
 
 /* TRIP has run. Begin the next one with the writes whose rows it has read. */
 static int take_trip(struct committing *c, struct trip *trip,
@@ -67,9 +39,9 @@ static int take_trip(struct committing *c, struct trip *trip,
 						    .result = results[i],
 						    .n_rows = pg_rows(results[i]) });
 		if (step->kind == STEP_EFFECTS)
-			r = take_effects(c, step->index, results[i]);
+			r = effects_take(c, step->index, results[i]);
 		if (step->kind == STEP_CASCADES)
-			r = take_cascades(c, results[i]);
+			r = effects_take_cascades(c, results[i]);
 		if (step->kind == STEP_ROW_AHEAD && c->changes_others)
 			trip->n_stale++;
 		else if (step->kind == STEP_ROW || step->kind == STEP_ROW_AHEAD)
@@ -171,42 +143,12 @@ static bool gets_values(const struct committing *c, size_t table)
 	return false;
 }
 
-/* Whether a stored row of Cell's table TABLE may get new values. */
-static bool updates_own(const struct committing *c, size_t table)
-{
-	if (c->commit->views[table]->is_adopted)
-		return false;
-	for (size_t i = 0; i < c->in->n_writes; i++)
-		if (c->in->writes[i].table == table &&
-		    c->in->writes[i].kind != TABLE_WRITE_KIND_INSERT &&
-		    !driver_write_deletes(&c->commit->writes[i]))
-			return true;
-	return false;
-}
-
-/* Whether a row of Cell's table TABLE is deleted, and then a stored row may be replaced. */
-static bool deletes_before_update(const struct committing *c, size_t table)
-{
-	bool has_deleted = false;
-
-	if (c->commit->is_trial || c->commit->views[table]->now->is_adopted)
-		return false;
-	for (size_t i = 0; i < c->in->n_writes; i++) {
-		const struct driver_write *write = &c->commit->writes[i];
-
-		if (driver_write_deletes(write))
-			has_deleted |= write->told->table == table;
-		else if (has_deleted && write->told->kind != TABLE_WRITE_KIND_INSERT)
-			return true;
-	}
-	return false;
-}
-
 /* Add a question about the table TABLE, and run TRIP first if it is full. */
 static int add_check(struct committing *c, struct trip *trip, enum step_kind kind,
 		     size_t table, const char *text)
 {
 	const struct pg_value relation = pg_text_value(c->commit->views[table]->relation);
+	const size_t n_values = kind == STEP_LIMITS ? 0 : 1;
 	const struct pg_result *const *results;
 	int r = 0;
 
@@ -215,7 +157,7 @@ static int add_check(struct committing *c, struct trip *trip, enum step_kind kin
 	if (trip->n >= TRIP_MAX)
 		r = trip_run(c, trip, &results) ?: take_trip(c, trip, results);
 	if (!r)
-		trip_add(c, trip, kind, table, text, &relation, kind != STEP_LIMITS);
+		trip_add(c, trip, kind, table, text, &relation, n_values);
 	return r;
 }
 
@@ -228,10 +170,9 @@ static int add_checks(struct committing *c, struct trip *trip)
 	for (size_t t = 0; !r && t < c->commit->n_views; t++) {
 		const struct driver_view *view = c->commit->views[t];
 
-		if (reorders || exec_assumes_plain(c, t) || updates_own(c, t) ||
-		    trip_may_read_ahead(c, t))
+		if (reorders || effects_matter(c, t))
 			r = add_check(c, trip, STEP_EFFECTS, t, adopted_effects_sql);
-		if (!r && deletes_before_update(c, t))
+		if (!r && effects_of_cascades_matter(c, t))
 			r = add_check(c, trip, STEP_CASCADES, t, adopted_cascades_sql);
 		if (!r && limits_matter(view) && gets_values(c, t))
 			r = add_check(c, trip, STEP_LIMITS, t,

@@ -171,8 +171,7 @@ static int row_place(struct applying *a, struct net_row *first)
 	return r;
 }
 
-/* Place ROW at its write. A deletion whose cascade fires triggers waits, unless it has some.
- */
+/* A deletion whose cascade fires triggers waits for the end, unless it has triggers too. */
 static int write_place(struct applying *a, struct net_row *row)
 {
 	bool has_triggers;
