@@ -2,6 +2,7 @@
 #include "../postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/column_note.h>
 #include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/time_round.h>
@@ -47,6 +48,8 @@ static int column_read(const struct driver_env *env, const struct driver_view *v
 	const struct type *type = view_type(view, i);
 	int r = type_decode(ret, type, column, in.at, in.len, env->arena, env->err);
 
+	if (!r && type->is_array && type_has_bounds(in.at, in.len))
+		r = column_note_add(COLUMN_NOTE_BOUNDS, view, i, "", env->err);
 	if (r)
 		return r;
 	if (view_rounds_list(view, i)) {

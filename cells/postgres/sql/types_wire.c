@@ -469,7 +469,7 @@ static int take_scalar(struct value *ret, const struct encoding *e, const uint8_
 		n = (int64_t)load(bytes, 8);
 		if (n != INT64_MAX && n != INT64_MIN &&
 		    __builtin_add_overflow(n, EPOCH_US, &n))
-			return makes_no_sense(e, len);
+			return does_not_fit(e, "a time outside the years 1 to 9999");
 		return take_number(ret, e, n);
 	case TYPE_FLOAT4:
 	case TYPE_FLOAT8: take_real(ret, bytes, len); return 0;

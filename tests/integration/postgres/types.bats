@@ -196,3 +196,21 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 	[ "$output" = 'OUT_OF_RANGE OUT_OF_RANGE ' ]
 	[ "$(rows)" = '3|13:45:00.5|{1.25}' ]
 }
+
+@test "health warns of an array whose bounds a list lacks, and a late time is out of range" {
+	sql "CREATE TABLE bill (id bigint PRIMARY KEY, tags text[] NOT NULL, at timestamptz NOT NULL);
+		INSERT INTO bill VALUES (1, '{a,b}', now()), (2, '[0:1]={a,b}', now()), (3, '{}', '294276-12-31')"
+	build 'size_t n_tags; const char *const *tags; cell_time at;'
+	cell db get bill 1
+	[[ $(cell health 2>&1) != *'first index'* ]]
+	cell db get bill 2
+	[[ $(cell health 2>&1) == *"column 'tags' of table shop/bill"*'first index'* ]]
+	run ! cell db get bill 3
+	[[ $output == *'a time outside the years 1 to 9999'* ]]
+
+	sql 'DROP SCHEMA cell CASCADE'
+	cell -q retire postgres
+	build '[[postgres::type("text[]")]] const char *tags; cell_time at;' 'err = bill_get(call, 2, &b); b.id = 4; err = err ?: bill_put(call, &b);'
+	./shop
+	[ "$(sql 'SELECT tags FROM bill WHERE id = 4')" = '[0:1]={a,b}' ]
+}

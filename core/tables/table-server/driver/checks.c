@@ -39,6 +39,8 @@ static bool still_converts(struct cell_call *call, struct driver *driver,
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
 		if (strcmp(view->columns[i].name, note->column) != 0)
 			continue;
+		if (note->kind == COLUMN_NOTE_BOUNDS)
+			return view->columns[i].told->repeated;
 		if (note->kind == COLUMN_NOTE_AS_TEXT)
 			return has_plain_text(view->schema->columns[i].nested);
 		if (note->kind == COLUMN_NOTE_AS_ZERO)
@@ -50,6 +52,12 @@ static bool still_converts(struct cell_call *call, struct driver *driver,
 
 static const char *note_print(const struct column_note *note, struct cell_arena *arena)
 {
+	if (note->kind == COLUMN_NOTE_BOUNDS)
+		return cell_arena_printf(
+			arena,
+			"an array in column '%s' of table %s/%s has another first index than 1, "
+			"which a changed or copied list loses; see postgres-macros(7)",
+			note->column, note->store, note->table);
 	if (note->kind == COLUMN_NOTE_AS_TEXT)
 		return cell_arena_printf(
 			arena,

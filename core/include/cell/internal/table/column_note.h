@@ -10,6 +10,7 @@ enum column_note_kind {
 	COLUMN_NOTE_ROUNDED, /* by a float */
 	COLUMN_NOTE_AS_TEXT, /* a nested text has read a value of another type */
 	COLUMN_NOTE_AS_ZERO, /* a nested member without has_x has read a null */
+	COLUMN_NOTE_BOUNDS,  /* a list has read an array whose first index is not 1 */
 };
 
 struct column_note {
