@@ -57,7 +57,7 @@ bool effects_of_cascades_matter(const struct committing *c, size_t table)
 		else if (has_deleted && write->told->kind != TABLE_WRITE_KIND_INSERT)
 			return true;
 	}
-	return false;
+	return has_deleted && reorder_is_needed(c);
 }
 
 int effects_take_cascades(struct committing *c, const struct pg_result *result)
@@ -65,7 +65,7 @@ int effects_take_cascades(struct committing *c, const struct pg_result *result)
 	if (!pg_rows(result))
 		return 0;
 	c->changes_others = c->cascades_fire = true;
-	if (reorder_is_strict(c))
+	if (reorder_is_needed(c))
 		return 0;
 	c->wants_strict = true;
 	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,

@@ -177,6 +177,34 @@ cascade_check() {
 	cascade_check
 }
 
+# child_check: the line 3 has the parent 3
+child_check() {
+	counters_build
+	trigger changed UPDATE line true "$(adds 100)"
+	trigger removed DELETE line true "$(adds '10000 * (old.n + 1)')"
+	trigger orphaned DELETE line 'old.tally = 3' "$(adds '(SELECT count(*) FROM tally WHERE id = 3)')"
+	counts_are <<-TXT
+		20100 I3 d3
+		20101 I3 u2 d3
+		10100 I1 d3
+		20200 A1 D1
+	TXT
+}
+
+@test "PostgreSQL's triggers see a write to a child, and then its cascade" {
+	engine_use postgres
+	child_check
+	counts_are <<<'20100 d3 I3'
+}
+
+@test "SQLite's triggers see a write to a child, and then its cascade" {
+	engine_use sqlite
+	child_check
+	rows_reset
+	run ! ./shop d3 I3
+	[[ $output == *'the triggers of line would miss a write of a row that a cascade deletes'* ]]
+}
+
 @test "a trigger for one column of Cell's table does not fire for another" {
 	engine_use postgres
 	counters_build

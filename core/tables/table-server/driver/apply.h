@@ -116,8 +116,8 @@ void net_forget(struct applying *a);
 
 /* Whether the owner has put a trigger on the table of WRITE. */
 int net_has_triggers(struct applying *a, const struct driver_write *write, bool *ret);
-/* Whether such a write stands between the last one of ROW and the one with INDEX. */
-int net_trigger_since(struct applying *a, const struct net_row *row, size_t index, bool *ret);
+/* Whether such a write stands between the one with TURN and the one with INDEX. */
+int net_trigger_since(struct applying *a, size_t turn, size_t index, bool *ret);
 /* Whether storing one row of this commit may change another. */
 int net_may_be_stale(struct applying *a, bool *ret);
 /*

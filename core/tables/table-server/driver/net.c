@@ -231,7 +231,7 @@ static bool has_pending_cascade(const struct applying *a)
 static int other_trigger_await(struct applying *a, size_t index, struct net_row **row)
 {
 	bool is_between;
-	const int r = net_trigger_since(a, *row, index, &is_between);
+	const int r = net_trigger_since(a, (*row)->turn, index, &is_between);
 
 	if (r || !is_between)
 		return r;
@@ -471,12 +471,36 @@ static void replies_share(const struct applying *a)
 			commit->rows[i] = commit->rows[a->written[i]->write - commit->writes];
 }
 
+/* The write INDEX deletes a parent. Triggers must see the writes so far before its cascade.
+ */
+static int cascade_begin(struct applying *a, size_t index)
+{
+	bool has_triggers;
+	const int r = net_trigger_since(a, a->n_writes_stored, index, &has_triggers);
+
+	if (r || !has_triggers || has_pending_cascade(a))
+		return r;
+	return settle(a, index);
+}
+
+/* A server has whole statements, and cascades of its own. */
+static int write_prepare(struct applying *a, size_t index)
+{
+	const struct driver_write *write = &a->commit->writes[index];
+
+	if (apply_has_server(a))
+		return 0;
+	if (place_of(a, index) == 1 && place_of(a, index + 1) == 2)
+		return exec_begin(a, index);
+	if (driver_write_deletes(write) && net_is_referred(a->commit, write->view))
+		return cascade_begin(a, index);
+	return 0;
+}
+
 static int write_take(struct applying *a, size_t index)
 {
-	int r = 0;
+	const int r = write_prepare(a, index);
 
-	if (!apply_has_server(a) && place_of(a, index) == 1 && place_of(a, index + 1) == 2)
-		r = exec_begin(a, index);
 	if (r)
 		return r;
 	if (a->commit->writes[index].view->is_adopted)

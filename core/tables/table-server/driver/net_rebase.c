@@ -33,12 +33,12 @@ int net_may_be_stale(struct applying *a, bool *ret)
 	return r;
 }
 
-int net_trigger_since(struct applying *a, const struct net_row *row, size_t index, bool *ret)
+int net_trigger_since(struct applying *a, size_t turn, size_t index, bool *ret)
 {
 	int r;
 
 	*ret = false;
-	if (row->turn == index)
+	if (turn == index)
 		return 0;
 	r = net_may_be_stale(a, ret);
 	if (r || !*ret)
@@ -48,7 +48,7 @@ int net_trigger_since(struct applying *a, const struct net_row *row, size_t inde
 		if (*ret)
 			a->last_triggering = a->n_searched + 1;
 	}
-	*ret = a->last_triggering > row->turn;
+	*ret = a->last_triggering > turn;
 	return r;
 }
 
@@ -164,6 +164,12 @@ static int row_rebase(struct applying *a, struct net_row *row, struct value *fre
 	return r;
 }
 
+/* Whether ROW is of an exec on a table with triggers, and is not its first. */
+static bool is_later_row(const struct net_row *row)
+{
+	return row->write && write_flag_number(row->write->told, WRITE_FLAG_ROW) > 1;
+}
+
 int net_rebase(struct applying *a, struct net_row *row)
 {
 	const struct driver_view *view = row->view;
@@ -173,6 +179,9 @@ int net_rebase(struct applying *a, struct net_row *row)
 
 	if (!row->stored || !row->after || row->was_deleted ||
 	    row->n_steps_seen == a->n_steps)
+		return 0;
+	/* A read would split the exec's statement. It sets only the columns that it names. */
+	if (apply_has_server(a) && is_later_row(row) && !a->has_cascaded)
 		return 0;
 	r = net_may_be_stale(a, &may_be_stale);
 	if (r || !may_be_stale)
@@ -190,8 +199,7 @@ int net_rebase(struct applying *a, struct net_row *row)
 	r = driver_row_unseal(a->env, view, fresh.values, &fresh.values);
 	if (r || net_rows_are_same(view, row->stored, fresh.values))
 		return r;
-	if (!apply_has_server(a) && row->write &&
-	    write_flag_number(row->write->told, WRITE_FLAG_ROW) > 1)
+	if (!apply_has_server(a) && is_later_row(row))
 		return net_refuse_overtaken(a, row->write);
 	return row_rebase(a, row, fresh.values);
 }

@@ -204,7 +204,7 @@ int reference_find_needed(struct applying *a)
 /* A server's own cascade is faster, and has no limit. */
 static bool is_left_to_server(const struct applying *a, const struct link *link)
 {
-	if (apply_has_server(a) && link->child->is_adopted)
+	if (a->engine->cascades_fire || (apply_has_server(a) && link->child->is_adopted))
 		return true;
 	return a->is_needed && !a->is_needed[place_of(a, link->child)];
 }
@@ -242,6 +242,24 @@ int link_is_in_the_way(struct applying *a, const struct link *link, const struct
 	return r;
 }
 
+/* A cascade deletes ROW, and so drops a write that is not stored yet. */
+static int dropped_write_check(struct applying *a, const struct net_row *row)
+{
+	bool has_triggers;
+	int r;
+
+	if (!row->write || row->state != NET_CHANGED)
+		return 0;
+	r = net_has_triggers(a, row->write, &has_triggers);
+	if (r || !has_triggers)
+		return r;
+	return cell_fail(
+		a->env->err, CELL_FAILED_PRECONDITION,
+		"the triggers of %s would miss a write of a row that a cascade deletes: "
+		"make it before the deletions of the transaction",
+		row->view->name);
+}
+
 /* The parent of ROW is gone. */
 static int child_follow(struct applying *a, const struct link *link, struct net_row *row)
 {
@@ -251,7 +269,7 @@ static int child_follow(struct applying *a, const struct link *link, struct net_
 	if (link->on_delete == TABLE_ON_DELETE_CASCADE) {
 		row->turn = a->first_deletion;
 		row->has_followed = true;
-		return net_change(a, row, NULL);
+		return dropped_write_check(a, row) ?: net_change(a, row, NULL);
 	}
 	values = arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *values);
 	if (!values)
@@ -344,6 +362,9 @@ static int new_child_cascade(struct applying *a, const struct link *link, void *
 			return 0;
 		if (row->after || !net_matches(&search, row->last))
 			continue;
+		/* The child is stored first, and the server then cascades. */
+		if (a->engine->cascades_fire && row->stored)
+			return 0;
 		if (row->turn > child->turn)
 			is_deleted_later = true;
 		else

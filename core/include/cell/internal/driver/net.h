@@ -42,8 +42,7 @@ struct net_engine {
 	int (*pass)(struct net_engine *engine, const struct driver_write *write);
 	/* The server keeps all rules that it can. After a refusal, try again without this. */
 	bool is_quick;
-	/* The server's cascades may fire triggers. Deletions then come last where they can.
-	 */
+	/* Cascades may fire triggers. The server makes them, and last where it can. */
 	bool cascades_fire;
 	/* While `get` is asked for the row of a write: that write. */
 	const struct driver_write *reading;
