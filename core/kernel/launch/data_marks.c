@@ -55,12 +55,14 @@ static int lender_get(void *userdata, const struct facts *cell, struct kernel_re
 	end = strcspn(text, BLANKS);
 	if (!text[end + strspn(text + end, BLANKS)])
 		text[end] = '\0';
+	if (strcmp(text, "*") == 0 && facts_have(cell, "tables", "features", "same-rows"))
+		return 0;
 	/* A restore may have made this node of the other one. */
-	if (strcmp(text, "*") == 0 || strcmp(text, launch->daemon.conf.node) == 0)
+	if (strcmp(text, launch->daemon.conf.node) == 0)
 		return 0;
 	if (!settings_is_node(text))
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
-				 "%s must hold the name of one node, or *", path);
+				 "%s must hold the name of one node", path);
 	ret->is_set = true;
 	(void)strcpy(ret->node, text);
 	return 0;

@@ -2,7 +2,8 @@
  * The files that say where a cell with `node-data` has the data of this node:
  *
  *	NAME/MARK		here; its facts name the marks, and the cell makes them
- *	.disabled/NAME.borrowed	on the node that this file names; "*" means on any
+ *	.disabled/NAME.borrowed	on the node that this file names. For an engine with an
+ *				outside server, "*" means on any
  *
  * A cell that is borrowed from one node counts as disabled, since it would start empty here.
  */

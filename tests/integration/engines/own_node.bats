@@ -197,9 +197,7 @@ lenders_start() {
 has_note() { cell call notes get "{\"id\": $1}" >/dev/null 2>&1; }
 
 @test "a node keeps to the engine that it has borrowed, also after a restart" {
-	local mark
 	lenders_start
-	mark=${home[1]}/state/.disabled/sqlite.borrowed
 	mesh_on 2 cell -q retire sqlite
 	mesh_down 1
 	mesh_again 1
@@ -209,11 +207,25 @@ has_note() { cell call notes get "{\"id\": $1}" >/dev/null 2>&1; }
 	mesh_on 2 cell -q run sqlite
 	until_so 30 cell -q run .
 	has_note 1
+}
 
-	# Its owner says that all nodes have the same rows.
+@test "any node may answer for a PostgreSQL server that they share" {
+	local i mark
+	servers_start 3 'passive = postgres'
+	postgres_start "listen_addresses=${ip[1]}"
+	for i in 2 3; do
+		mkdir -p "${home[i]}/state/postgres"
+		sed "s/^host.*/host = ${ip[1]}/" "$PG_STATE/postgres.conf" >"${home[i]}/state/postgres/postgres.conf"
+		node_serves $i postgres
+	done
+	mark=${home[1]}/state/.disabled/postgres.borrowed
+	mkdir -p "${mark%/*}"
 	echo '*' >"$mark"
-	mesh_on 2 cell -q retire sqlite
-	until_so 30 has_note 3
+	for i in 2 3; do
+		mesh_on $((5 - i)) cell -q run postgres
+		mesh_on $i cell -q retire postgres
+		until_so 30 cell postgres
+	done
 	[ "$(cat "$mark")" = '*' ]
 }
 
@@ -229,10 +241,10 @@ has_note() { cell call notes get "{\"id\": $1}" >/dev/null 2>&1; }
 	printf '\xef\xbb\xbf%s \r\n\r\n' "${name[2]}" >"$mark"
 	run ! cell enable sqlite
 	[[ $output == *"sqlite has this node's data on ${name[2]};"* ]]
-	for text in '' 'one two'; do
+	for text in '' 'one two' '*'; do
 		echo "$text" >"$mark"
 		run ! cell sqlite
-		[[ $output == *'sqlite.borrowed must hold the name of one node, or *'* ]]
+		[[ $output == *'sqlite.borrowed must hold the name of one node' ]]
 	done
 }
 
