@@ -143,8 +143,14 @@ static const char *statement_make(const struct exporting *it)
 		if (it->tables[t].versions)
 			continue;
 		strbuf_put(&text, "%sSELECT %zu", text.len ? " UNION ALL " : "", t);
-		for (size_t i = 0; i < table->n_columns; i++)
-			strbuf_put(&text, ", \"%s\"", table->columns[i].name);
+		for (size_t i = 0; i < table->n_columns; i++) {
+			const struct table_column *column = &table->columns[i];
+
+			strbuf_put(&text, ", \"%s\"", column->name);
+			/* Only as text may a decimal share its place with other types. */
+			if (column->type == TABLE_COLUMN_TYPE_DECIMAL && !column->repeated)
+				strbuf_put(&text, " || ''");
+		}
 		for (size_t i = 1 + table->n_columns; i < it->width; i++)
 			strbuf_put(&text, ", NULL");
 		strbuf_put(&text, " FROM \"%s\"", table->name);

@@ -57,12 +57,15 @@ ask() {
 		#include <cell/date.h>
 		#include <cell/decimal.h>
 		struct [[db::table]] bill { [[db::key]] uint64_t id; cell_decimal total; cell_date due; };
+		struct [[db::table]] part { [[db::key]] uint64_t id; int64_t n; cell_decimal price; };
 	C
 	cellc --start $flags -c bank.c
 	cell db put bill id=1 total=-12345678901234567890.10 due=2031-05-06
+	cell db put part id=1 n=5 price=1.50
 	cell db export --sqlite out.db
 	run -0 ask out.db "SELECT total, date(due, '+1 day') FROM bill"
 	[ "$output" = "('-12345678901234567890.10', '2031-05-07')" ]
+	[ "$(ask out.db 'SELECT n, price FROM part')" = "(5, '1.50')" ]
 }
 
 # bank_start MODE: a program that adds to two tables in each commit; MODE is that of the second
