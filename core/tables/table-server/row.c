@@ -73,7 +73,7 @@ static const uint8_t *read_list(enum table_column_type type, uint32_t tag, const
 				const uint8_t *end, struct value *ret, struct cell_arena *arena,
 				const char **ret_why)
 {
-	struct value bytes, item;
+	struct value bytes = { 0 }, item;
 
 	if (type_of(type)->wire == WIRE_LENGTH)
 		return read_texts(type, tag, at, end, ret, arena, ret_why);

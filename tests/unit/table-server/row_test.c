@@ -204,6 +204,27 @@ TEST(an_empty_list_is_as_good_as_none)
 	ck_assert_ptr_eq(row_encode(schema, values, bytes), bytes + 2);
 }
 
+/* Fill the stack that the next call will use. */
+static __attribute__((noinline)) void stack_soil(void)
+{
+	volatile uint8_t bytes[4096];
+
+	for (size_t i = 0; i < sizeof bytes; i++)
+		bytes[i] = 1;
+}
+
+TEST(a_decoded_list_of_numbers_has_no_flags)
+{
+	static const uint8_t given[] = { 0x08, 1, 0x3a, 1, 5 };
+	int r;
+
+	stack_soil();
+	r = row_decode(schema, given, sizeof given, values, &test_arena, &test_err);
+	ck_assert_int_eq(r, 0);
+	ck_assert(values[SUMS].len && !values[SUMS].has_lost_null &&
+		  !values[SUMS].is_verbatim);
+}
+
 TEST(a_row_without_lists_of_texts_needs_no_memory)
 {
 	uint8_t bytes[512];
