@@ -227,6 +227,20 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 	return 0;
 }
 
+/* A commit notices a later one, but must then begin again. */
+static int column_triggers_find(struct driver_session *s, struct driver_view *view)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	const int r = pg_do(s->call, s->connection,
+			    "SELECT FROM pg_trigger WHERE tgrelid = to_regclass($1) "
+			    "AND cardinality(tgattr::int2[]) > 0",
+			    &relation, 1, &result);
+
+	view->has_column_triggers = !r && pg_rows(result);
+	return r;
+}
+
 int postgres_bind(struct driver_session *s, struct driver_view *view)
 {
 	const char *schema = sql_schema_of(view->now->schema->told);
@@ -241,8 +255,10 @@ int postgres_bind(struct driver_session *s, struct driver_view *view)
 		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
 				   "table %s.%s is gone from PostgreSQL", schema, name);
 	r = view_bind(view, facts, n, cell_error_slot(s->call));
-	if (r || !view->is_adopted)
+	if (r)
 		return r;
+	if (!view->is_adopted)
+		return view == view->now ? column_triggers_find(s, view) : 0;
 	view->is_partial = n > view->schema->n_columns;
 	return external_bind(s, view);
 }

@@ -220,6 +220,9 @@ child_check() {
 		10 m1
 		20 m1 u1 p1
 	TXT
+	rows_reset
+	run ! ./shop d3 A1
+	[[ $output == *'picky of tally would see an UPDATE for a deleted row'* ]]
 }
 
 # later_row_check TEXT: the trigger of the line 1 changes the line 3
