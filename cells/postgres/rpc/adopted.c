@@ -72,8 +72,10 @@ const char adopted_cascades_sql[] =
 	"WITH RECURSIVE below (id) AS (SELECT tgconstrrelid FROM " TRIGGERS_SQL
 	" AND " ACTS_ON_DELETE_SQL
 	" UNION SELECT tgconstrrelid FROM pg_trigger JOIN below ON tgrelid = id "
-	"WHERE " ACTS_ON_DELETE_SQL ") SELECT FROM pg_trigger JOIN below ON tgrelid = id "
-	"WHERE tgenabled <> 'R' AND " FIRES_SQL " LIMIT 1";
+	"WHERE " ACTS_ON_DELETE_SQL
+	") SELECT true FROM pg_trigger JOIN below ON tgrelid = id "
+	"WHERE tgenabled <> 'R' AND " FIRES_SQL " UNION SELECT false FROM " TRIGGERS_SQL
+	" AND tgtype & 8 <> 0 AND " FIRES_SQL " AND EXISTS (TABLE below) ORDER BY 1 DESC";
 
 /* A function's text without strings, comments, and words that only look like statements. */
 #define CODE_SQL                                                                             \

@@ -17,7 +17,10 @@ extern const char adopted_triggers_sql[];
  * The first row says whether it has triggers, and whether one is for some columns only.
  */
 extern const char adopted_effects_sql[];
-/* It gives a row if a deletion there cascades to a table that has such triggers. */
+/*
+ * It gives rows if a deletion there cascades, and fires such triggers. The first is true if
+ * the cascade fires one, and false if only the deletion itself does.
+ */
 extern const char adopted_cascades_sql[];
 /* Whether an AFTER trigger of a row may read a table on EVENTS; see exec.h. Waits. */
 int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,

@@ -43,14 +43,15 @@ struct committing {
 	struct driver_commit *commit;
 	const struct table_commit_request *in;
 	const char *end;
-	uint64_t big_base;   /* restored.h adds it to numbers; big-endian */
-	uint64_t lock;       /* the advisory lock that each try of this id holds */
-	size_t n_logged;     /* changes that are sent */
-	size_t n_forgotten;  /* of those, the ones that are no longer among those of `commit`
-			      */
-	size_t n_single;     /* the writes before this one need nothing more of whole.h */
-	bool changes_others; /* a write may change other rows: see adopted_effects_sql */
-	bool cascades_fire;  /* a deletion may fire the triggers of other tables */
+	uint64_t big_base;    /* restored.h adds it to numbers; big-endian */
+	uint64_t lock;        /* the advisory lock that each try of this id holds */
+	size_t n_logged;      /* changes that are sent */
+	size_t n_forgotten;   /* of those, the ones that are no longer among those of `commit`
+			       */
+	size_t n_single;      /* the writes before this one need nothing more of whole.h */
+	bool changes_others;  /* a write may change other rows: see adopted_effects_sql */
+	bool server_cascades; /* see struct net_engine */
+	bool cascades_fire;   /* a deletion may fire the triggers of other tables */
 	struct doubts doubts;
 	uint64_t *written; /* with doubts: the hash of each written key, sorted */
 	/* From reorder.h: */

@@ -64,7 +64,10 @@ int effects_take_cascades(struct committing *c, const struct pg_result *result)
 {
 	if (!pg_rows(result))
 		return 0;
-	c->changes_others = c->cascades_fire = true;
+	c->changes_others = c->server_cascades = true;
+	if (!pg_integer(result, 0, 0))
+		return 0;
+	c->cascades_fire = true;
 	if (reorder_is_needed(c))
 		return 0;
 	c->wants_strict = true;

@@ -124,7 +124,7 @@ static int park(struct reordering *it, const struct net_step *step)
 static const char *step_describe(const struct net_step *step)
 {
 	if (step->is_detaching)
-		return "an UPDATE for a deleted row, whose children stay until the commit: delete "
+		return "a changed key in a deleted row, whose children stay until the commit: delete "
 		       "it last, or use two transactions";
 	if (step->is_parking)
 		return NET_PARKING_TEXT;
@@ -137,16 +137,25 @@ static int step_check(struct reordering *it, const struct net_step *step)
 {
 	unsigned events = TRIGGER_ON_UPDATE;
 	const char *name;
+	bool matters = true;
 	int r;
 
 	if ((!step->is_parking && !step->is_replaced) || step->view == it->plain)
 		return 0;
+	if (step->is_detaching)
+		events |= TRIGGER_ON_DELETE;
 	if (step->is_replaced)
 		events = TRIGGER_ON_WRITE;
 	r = exec_trigger_find(it->c, step->view, "true", events, &name);
 	if (!r && !*name && step->is_replaced)
 		it->plain = step->view;
 	if (r || !*name)
+		return r;
+	/* A trial is taken back, and its read shows only what the trigger writes elsewhere.
+	 */
+	if (step->is_detaching && it->c->commit->is_trial)
+		r = adopted_reaches(it->c->s, step->view, REACH_CHANGES "|insert", &matters);
+	if (r || !matters)
 		return r;
 	return cell_refuse(it->c->call, CELL_FAILED_PRECONDITION,
 			   "the trigger %s of %s would see %s", name, step->view->name,
@@ -331,6 +340,7 @@ int reorder_run(struct committing *c)
 					  .send = steps_send,
 					  .pass = write_pass,
 					  .is_quick = !reorder_is_strict(c),
+					  .server_cascades = c->server_cascades,
 					  .cascades_fire = c->cascades_fire };
 	r = driver_commit_newest(c->commit, &it->newest);
 	if (!r && !it->engine.is_quick && c->deferral && *c->deferral)

@@ -529,6 +529,24 @@ static bool broke_rule(int status)
 	       status == CELL_OUT_OF_RANGE || status == CELL_INVALID_ARGUMENT;
 }
 
+/* Whether GAPS has a write to a table of Cell's with triggers. A read would miss their work.
+ */
+static bool gaps_hide_triggers(struct cell_call *call, const struct txn_party *party,
+			       struct txn_gaps gaps)
+{
+	for (struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
+		struct known_traits traits;
+
+		if (it->party != party || !txn_gaps_touch(gaps, it))
+			continue;
+		if (txn_traits(call, it, &traits) < 0)
+			return true;
+		if (!traits.is_adopted && traits_have_triggers(&traits))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Call RUN with the smallest gaps that let it pass. Any other write to an adopted table would
  * fail the commit as well, so its error is the result.
@@ -551,7 +569,7 @@ static int gaps_find(struct cell_call *call, const struct cell_table *table, tri
 	for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
 		const bool is_sent = txn_party_is_held(party) && party->origin->sent == last;
 
-		if (all[i].last && is_sent)
+		if ((all[i].last && is_sent) || gaps_hide_triggers(call, party, all[i]))
 			continue;
 		*ret = all[i];
 		r = run(call, table, all[i], userdata);

@@ -47,16 +47,17 @@ external_build() {
 # trigger NAME EVENT TABLE CONDITION STATEMENT
 trigger() {
 	if [ "$database" = sqlite ]; then
-		sql "CREATE TRIGGER $1 AFTER $2 ON $3 WHEN $4 BEGIN $5; END"
+		sql "CREATE TRIGGER $1 ${timing:-AFTER} $2 ON $3 WHEN $4 BEGIN $5; END"
 		return
 	fi
-	sql "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $5; RETURN new; END';
+	sql "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $5; RETURN coalesce(new, old); END';
 		CREATE TRIGGER $1 ${timing:-AFTER} $2 ON $3 FOR EACH ROW WHEN ($4) EXECUTE FUNCTION $1()"
 }
 
 rows_reset() {
 	sql 'DELETE FROM reply; DELETE FROM post; INSERT INTO post (id) VALUES (1); INSERT INTO reply (id, post) VALUES (1, 1);
-		DELETE FROM line; DELETE FROM tally; INSERT INTO tally (id, n, other) VALUES (1, 0, 0), (2, 0, 0), (3, 0, 0);
+		DELETE FROM line; DELETE FROM tally WHERE id = 3; DELETE FROM tally;
+		INSERT INTO tally (id, n, other) VALUES (1, 0, 0), (2, 0, 0), (3, 0, 0);
 		INSERT INTO line (id, tally, n) VALUES (1, 2, 0), (3, 3, 0); UPDATE tally SET n = 0 WHERE id = 2'
 }
 
@@ -146,7 +147,7 @@ counts_check() {
 	counts_check
 	rows_reset
 	run ! ./shop d3 E1
-	[[ $output == *'rolled of tally would see an UPDATE for a deleted row'*'delete it last'* ]]
+	[[ $output == *'rolled of tally would see a changed key in a deleted row'*'delete it last'* ]]
 	./shop E1 d3
 }
 
@@ -202,7 +203,72 @@ child_check() {
 	child_check
 	rows_reset
 	run ! ./shop d3 I3
-	[[ $output == *'the triggers of line would miss a write of a row that a cascade deletes'* ]]
+	[[ $output == *'a trigger would miss a write of a row of line that a cascade reaches'* ]]
+}
+
+# parent_check: the trigger of the tally 3 counts its lines
+parent_check() {
+	counters_build
+	timing=BEFORE trigger archived DELETE tally 'old.id = 3' \
+		"$(adds '(SELECT coalesce(sum(n + 10), 0) FROM line WHERE tally = 3)')"
+	counts_are <<-TXT
+		10 d3
+		10 I1 d3
+		11 I3 d3
+		11 E3 d3
+		10 d3 I1
+		10 x1 I1 d3
+		0 D3 d3
+		11 u2 d3
+	TXT
+}
+
+@test "PostgreSQL's trigger sees the children of the row that is deleted" {
+	engine_use postgres
+	parent_check
+	counts_are <<<'11 x1 I3 d3'
+	for read in A1 u2; do
+		rows_reset
+		run ! ./shop d3 $read
+		[[ $output == *'archived of tally would see a changed key in a deleted row'*'delete it last'* ]]
+	done
+
+	# No read can tell the work of a trigger that writes nothing.
+	sql 'DROP TRIGGER archived ON tally'
+	timing=BEFORE trigger stamped 'UPDATE OR DELETE' tally true 'PERFORM now()'
+	counts_are <<-TXT
+		1 d3 u2
+		1 d3 A4 i2
+	TXT
+}
+
+# gap_check ENGINE: the line 2 has the number of the line 1, until that one gets another
+gap_check() {
+	engine_use "$1"
+	counters_build '/of a line/s/db::counter/&, db::unique/'
+	trigger added INSERT line true "$(adds 1000)"
+	sql 'INSERT INTO tally VALUES (2, 0, 0); INSERT INTO line VALUES (1, 2, 0); UPDATE tally SET n = 0'
+	run ! ./shop P2 u2 I1
+	[[ $output == *'line with id 2: '* ]]
+	./shop P2 I1 u2
+	[ "$(sql 'SELECT n FROM tally')" = 1001 ]
+}
+
+@test "a read does not pass over a trigger of PostgreSQL while a rule is broken" {
+	gap_check postgres
+}
+
+@test "a read does not pass over a trigger of SQLite while a rule is broken" {
+	gap_check sqlite
+}
+
+@test "SQLite's trigger sees the children of the row that is deleted" {
+	engine_use sqlite
+	parent_check
+	counts_are <<<'11 d3 u2'
+	rows_reset
+	run ! ./shop x1 I3 d3
+	[[ $output == *'a trigger would miss a write of a row of line that a cascade reaches'* ]]
 }
 
 @test "a trigger for one column of Cell's table does not fire for another" {
@@ -222,7 +288,7 @@ child_check() {
 	TXT
 	rows_reset
 	run ! ./shop d3 A1
-	[[ $output == *'picky of tally would see an UPDATE for a deleted row'* ]]
+	[[ $output == *'picky of tally would see a changed key in a deleted row'* ]]
 }
 
 # later_row_check TEXT: the trigger of the line 1 changes the line 3

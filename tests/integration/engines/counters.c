@@ -15,7 +15,7 @@ struct [[db::table]] tally {
 struct [[db::table]] line {
 	[[db::key]] int64_t id;
 	[[db::ref("tally", on_delete = cascade)]] int64_t tally;
-	[[db::counter]] int64_t n;
+	[[db::counter]] int64_t n; /* of a line; one story makes it unique */
 };
 
 struct [[db::table]] post {

@@ -476,7 +476,7 @@ static void replies_share(const struct applying *a)
 static int cascade_begin(struct applying *a, size_t index)
 {
 	bool has_triggers;
-	const int r = net_trigger_since(a, a->n_writes_stored, index, &has_triggers);
+	const int r = net_trigger_since(a, a->n_writes_stored, index + 1, &has_triggers);
 
 	if (r || !has_triggers || has_pending_cascade(a))
 		return r;

@@ -204,7 +204,7 @@ int reference_find_needed(struct applying *a)
 /* A server's own cascade is faster, and has no limit. */
 static bool is_left_to_server(const struct applying *a, const struct link *link)
 {
-	if (a->engine->cascades_fire || (apply_has_server(a) && link->child->is_adopted))
+	if (a->engine->server_cascades || (apply_has_server(a) && link->child->is_adopted))
 		return true;
 	return a->is_needed && !a->is_needed[place_of(a, link->child)];
 }
@@ -242,20 +242,22 @@ int link_is_in_the_way(struct applying *a, const struct link *link, const struct
 	return r;
 }
 
-/* A cascade deletes ROW, and so drops a write that is not stored yet. */
-static int dropped_write_check(struct applying *a, const struct net_row *row)
+/* The cascade of LINK changes ROW. That may hide a write which is not stored yet. */
+static int hidden_write_check(struct applying *a, const struct link *link,
+			      const struct net_row *row)
 {
-	bool has_triggers;
-	int r;
+	bool is_missed = !apply_has_server(a) && a->last_triggering > row->turn;
+	int r = 0;
 
 	if (!row->write || row->state != NET_CHANGED)
 		return 0;
-	r = net_has_triggers(a, row->write, &has_triggers);
-	if (r || !has_triggers)
+	if (!is_missed && link->on_delete == TABLE_ON_DELETE_CASCADE)
+		r = net_has_triggers(a, row->write, &is_missed);
+	if (r || !is_missed)
 		return r;
 	return cell_fail(
 		a->env->err, CELL_FAILED_PRECONDITION,
-		"the triggers of %s would miss a write of a row that a cascade deletes: "
+		"a trigger would miss a write of a row of %s that a cascade reaches: "
 		"make it before the deletions of the transaction",
 		row->view->name);
 }
@@ -265,11 +267,14 @@ static int child_follow(struct applying *a, const struct link *link, struct net_
 {
 	const struct schema *schema = link->child->schema;
 	struct value *values;
+	const int r = hidden_write_check(a, link, row);
 
+	if (r)
+		return r;
 	if (link->on_delete == TABLE_ON_DELETE_CASCADE) {
 		row->turn = a->first_deletion;
 		row->has_followed = true;
-		return dropped_write_check(a, row) ?: net_change(a, row, NULL);
+		return net_change(a, row, NULL);
 	}
 	values = arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *values);
 	if (!values)
@@ -363,7 +368,7 @@ static int new_child_cascade(struct applying *a, const struct link *link, void *
 		if (row->after || !net_matches(&search, row->last))
 			continue;
 		/* The child is stored first, and the server then cascades. */
-		if (a->engine->cascades_fire && row->stored)
+		if (a->engine->server_cascades && row->stored)
 			return 0;
 		if (row->turn > child->turn)
 			is_deleted_later = true;

@@ -42,7 +42,10 @@ struct net_engine {
 	int (*pass)(struct net_engine *engine, const struct driver_write *write);
 	/* The server keeps all rules that it can. After a refusal, try again without this. */
 	bool is_quick;
-	/* Cascades may fire triggers. The server makes them, and last where it can. */
+	/* The server makes all cascades, since a trigger of the parent may read its children.
+	 */
+	bool server_cascades;
+	/* So it does if they may fire triggers. They then come last where they can. */
 	bool cascades_fire;
 	/* While `get` is asked for the row of a write: that write. */
 	const struct driver_write *reading;
