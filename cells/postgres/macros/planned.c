@@ -105,10 +105,11 @@ static int statement_prepare(struct driver_session *s, const struct driver_recor
 		       ?: labels_clear(s, &place, schema, statement);
 }
 
-/* Try the tables that are not DONE, the oldest first. */
+/* Try the tables that are not DONE, the oldest first. Returns 1 if one more is done. */
 static int try_tables(struct driver_session *s, const struct driver_record *all, size_t n,
 		      bool *done)
 {
+	bool has_grown = false;
 	int r = 0;
 
 	while (!r && n--) {
@@ -118,10 +119,11 @@ static int try_tables(struct driver_session *s, const struct driver_record *all,
 		if (r)
 			return r;
 		done[n] = try_table(s, &all[n]) == 0;
+		has_grown |= done[n];
 		if (!done[n])
 			r = session_do(s, "ROLLBACK TO SAVEPOINT cell_planned");
 	}
-	return r;
+	return r ?: has_grown;
 }
 
 int planned_begin(struct driver_session *s, const char *store, const char **statement)
@@ -138,6 +140,12 @@ int planned_begin(struct driver_session *s, const char *store, const char **stat
 	done = cell_arena_calloc(cell_arena(s->call), n + 1, sizeof *done);
 	if (!done)
 		return cell_refuse(s->call, -ENOMEM, "the tables of '%s'", store);
-	/* Twice, because a table may refer to one that comes later. */
-	return session_do(s, "BEGIN") ?: try_tables(s, all, n, done) ?: try_tables(s, all, n, done);
+	r = session_do(s, "BEGIN");
+	if (r)
+		return r;
+	/* A table may refer to one that comes later. */
+	do
+		r = try_tables(s, all, n, done);
+	while (r > 0);
+	return r;
 }

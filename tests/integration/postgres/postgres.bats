@@ -607,6 +607,20 @@ health_says() { [[ $(cell health postgres 2>&1) == *"$1"* ]]; }
 	[ "$(sql 'SELECT count(*) FROM post JOIN writer ON post.by = writer.id')" -eq 0 ]
 }
 
+@test "a query sees new tables that refer to each other, in any order" {
+	local n
+	echo '#include <cell/cell.h>' >chain.c
+	for n in 5 4 3 2 1; do
+		echo "struct [[postgres::table]] t$n { [[postgres::key]] int64_t id; [[postgres::ref(\"t$((n - 1))\")]] int64_t up; };"
+	done >>chain.c
+	cat >>chain.c <<-'C'
+		struct [[postgres::table]] t0 { [[postgres::key]] int64_t id; };
+		[[postgres::query("SELECT count(*) FROM t5")]] int leaves(struct cell_call *call, int64_t *ret);
+	C
+	cellc $flags -c chain.c
+	[ "$(sql 'SELECT count(*) FROM t5')" -eq 0 ]
+}
+
 @test "without a server, cellc gives one error with the cell's reason" {
 	pg_kill QUIT
 	printf '#include <cell/cell.h>\nstruct [[postgres::table]] t { [[postgres::key]] int64_t id; };\n' >t.c
