@@ -8,6 +8,7 @@
 #include "../file/replies.h"
 #include "../file/rows.h"
 #include "../file/writer.h"
+#include "orphans.h"
 #include "places.h"
 #include "query.h"
 
@@ -298,6 +299,7 @@ static int attempt_run(struct db *db, void *userdata)
 {
 	struct attempt *attempt = userdata;
 	struct driver_commit *commit = attempt->txn.commit;
+	cell_cleanup(orphans_stop) struct orphans orphans = { 0 };
 	int r;
 
 	commit->env = db->env;
@@ -311,6 +313,9 @@ static int attempt_run(struct db *db, void *userdata)
 	r = places_check_writes(db, commit);
 	if (r)
 		return r;
+	/* Also for a trial: SQLite prepares some statements in another way without the hook.
+	 */
+	orphans_watch(&orphans, db, &attempt->store->catalog);
 	if (commit->is_trial)
 		return query_try(attempt, commit, commit->own);
 	r = plain_check(&attempt->txn) ?: driver_apply(&attempt->txn);
@@ -319,7 +324,7 @@ static int attempt_run(struct db *db, void *userdata)
 	db->env = commit->env;
 	if (attempt->store->is_foreign)
 		return replies_add(attempt->store, db, commit);
-	return record(db, attempt->store, commit);
+	return orphans_check(&orphans) ?: record(db, attempt->store, commit);
 }
 
 /* ---- on the loop ---- */

@@ -242,6 +242,30 @@ parent_check() {
 	TXT
 }
 
+@test "a trigger of SQLite leaves no orphan, and loses no child that it has moved" {
+	local steps statement before
+	engine_use sqlite
+	counters_build
+	rows_reset
+	before=$(sql 'SELECT * FROM tally; SELECT * FROM line')
+	while read -r steps statement; do
+		timing=BEFORE trigger careless "$([ $steps = d3 ] && echo DELETE || echo UPDATE)" tally true "$statement"
+		run ! ./shop $steps
+		[[ $output == *'a trigger leaves line.tally without its tally'* ||
+			$output == *'a trigger changes line with id 3, which a cascade deletes'* ]]
+		sql 'DROP TRIGGER careless'
+		[ "$(sql 'SELECT * FROM tally; SELECT * FROM line')" = "$before" ]
+	done <<-TXT
+		i1 DELETE FROM tally WHERE id = 3
+		i1 INSERT INTO line VALUES (9, 77, 0)
+		d3 UPDATE line SET tally = 3 WHERE id = 1
+		d3 UPDATE line SET tally = 1 WHERE tally = 3
+	TXT
+	trigger careful UPDATE tally true 'INSERT INTO line VALUES (9, 1, 0); DELETE FROM line WHERE id = 3; DELETE FROM tally WHERE id = 3'
+	./shop i1
+	[ "$(sql 'SELECT id FROM line ORDER BY id' | xargs)" = '1 9' ]
+}
+
 # gap_check ENGINE: the line 2 has the number of the line 1, until that one gets another
 gap_check() {
 	engine_use "$1"

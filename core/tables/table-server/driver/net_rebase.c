@@ -170,6 +170,28 @@ static bool is_later_row(const struct net_row *row)
 	return row->write && write_flag_number(row->write->told, WRITE_FLAG_ROW) > 1;
 }
 
+/* A cascade is about to delete ROW, which the engine has as FRESH. */
+static int parents_check(const struct applying *a, const struct net_row *row,
+			 const struct value *fresh)
+{
+	const struct schema *schema = row->view->schema;
+
+	for (size_t i = 0; i < schema->told->n_references; i++) {
+		const int at =
+			schema_column_by_number(schema, schema->told->references[i].column);
+
+		if (!value_is_same(&row->stored[at], &fresh[at]))
+			return cell_fail(
+				a->env->err, CELL_FAILED_PRECONDITION,
+				"a trigger changes %s with %s, which a cascade deletes: "
+				"move that row before the deletion",
+				row->view->name,
+				row_key_print(schema, &schema->keys[0], row->stored,
+					      a->env->arena));
+	}
+	return 0;
+}
+
 int net_rebase(struct applying *a, struct net_row *row)
 {
 	const struct driver_view *view = row->view;
@@ -177,8 +199,9 @@ int net_rebase(struct applying *a, struct net_row *row)
 	bool may_be_stale;
 	int r;
 
-	if (!row->stored || !row->after || row->was_deleted ||
-	    row->n_steps_seen == a->n_steps)
+	if (!row->stored || row->n_steps_seen == a->n_steps)
+		return 0;
+	if (!row->has_followed && (!row->after || row->was_deleted))
 		return 0;
 	/* A read would split the exec's statement. It sets only the columns that it names. */
 	if (apply_has_server(a) && is_later_row(row) && !a->has_cascaded)
@@ -189,7 +212,7 @@ int net_rebase(struct applying *a, struct net_row *row)
 	r = a->txn->get(a->txn, view, &view->schema->keys[0], row->stored, &fresh);
 	if (r)
 		return r;
-	if (!fresh.values && row->write)
+	if (!fresh.values && row->write && !row->has_followed)
 		return refuse_changed(a, row);
 	/* A trigger has deleted a child that only a cascade would have changed. */
 	if (!fresh.values) {
@@ -199,6 +222,8 @@ int net_rebase(struct applying *a, struct net_row *row)
 	r = driver_row_unseal(a->env, view, fresh.values, &fresh.values);
 	if (r || net_rows_are_same(view, row->stored, fresh.values))
 		return r;
+	if (row->has_followed)
+		return parents_check(a, row, fresh.values);
 	if (!apply_has_server(a) && is_later_row(row))
 		return net_refuse_overtaken(a, row->write);
 	return row_rebase(a, row, fresh.values);
