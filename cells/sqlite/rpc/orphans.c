@@ -17,6 +17,7 @@ struct noted_value {
 struct noted_values {
 	struct noted_value *all;
 	size_t n;
+	bool is_written;
 };
 
 /* The index of the table with that NAME in SQLite, or -1. */
@@ -31,20 +32,13 @@ static int record_find(const struct catalog *catalog, const char *name)
 
 /* ---- noting ---- */
 
-static int value_note(struct orphans *it, int table, const struct noted_value *value)
+static int value_note(struct db *db, struct noted_values *values,
+		      const struct noted_value *value)
 {
-	struct cell_arena *arena = it->db->env.arena;
-	struct noted_values *values;
-
 	if (value->value.kind == QUERY_VALUE_KIND_NONE)
 		return 0;
-	if (!it->tables)
-		it->tables = cell_arena_calloc(arena, it->catalog->n, sizeof *it->tables);
-	if (!it->tables)
-		return db_no_memory(it->db);
-	values = &it->tables[table];
-	if (!array_push(arena, values->all, values->n))
-		return db_no_memory(it->db);
+	if (!array_push(db->env.arena, values->all, values->n))
+		return db_no_memory(db);
 	values->all[values->n - 1] = *value;
 	return 0;
 }
@@ -57,9 +51,8 @@ static bool are_same(const struct query_value *a, const struct query_value *b)
 }
 
 /* An insert has no old value, and a deletion no new one. */
-static int column_note(struct orphans *it, int table, int event, int column)
+static int column_note(struct db *db, struct noted_values *values, int event, int column)
 {
-	struct db *db = it->db;
 	const struct cell_arena_mark mark = cell_arena_mark(db->env.arena);
 	struct noted_value old = { .column = column };
 	struct noted_value new = { .column = column, .is_new = true };
@@ -74,9 +67,24 @@ static int column_note(struct orphans *it, int table, int event, int column)
 	if (r)
 		return r;
 	if (!are_same(&old.value, &new.value))
-		return value_note(it, table, &old) ?: value_note(it, table, &new);
+		return value_note(db, values, &old) ?: value_note(db, values, &new);
 	cell_arena_rewind(db->env.arena, mark);
 	return 0;
+}
+
+static int row_note(struct orphans *it, int table, int event)
+{
+	int r = 0;
+
+	if (!it->tables)
+		it->tables =
+			cell_arena_calloc(&it->arena, it->catalog->n, sizeof *it->tables);
+	if (!it->tables)
+		return -ENOMEM;
+	it->tables[table].is_written = true;
+	for (int i = 0; !r && i < sqlite3_preupdate_count(it->db->handle); i++)
+		r = column_note(it->db, &it->tables[table], event, i);
+	return r;
 }
 
 static void on_write(void *userdata, sqlite3 *handle, int event, const char *,
@@ -87,10 +95,10 @@ static void on_write(void *userdata, sqlite3 *handle, int event, const char *,
 		sqlite3_preupdate_depth(handle) ? record_find(it->catalog, name) : -1;
 	struct cell_arena *const arena = it->db->env.arena;
 
+	if (table < 0 || it->is_full)
+		return;
 	it->db->env.arena = &it->arena;
-	for (int i = 0; table >= 0 && !it->is_full && i < sqlite3_preupdate_count(handle);
-	     i++)
-		it->is_full = column_note(it, table, event, i) < 0;
+	it->is_full = row_note(it, table, event) < 0;
 	it->db->env.arena = arena;
 }
 
@@ -117,28 +125,35 @@ struct end {
 	const char *column;
 };
 
-/* Run SQL for the new values at END, or else for the old ones. Returns DB_ROW if one finds a
- * row. */
-static int end_check(const struct orphans *it, struct end end, bool is_new, const char *sql)
+/* Each finds an orphan of one reference. */
+struct searches {
+	const char *by_value, *anywhere;
+};
+
+/* Search by the new values at END, or else by the old ones. Returns DB_ROW for an orphan. */
+static int end_check(const struct orphans *it, struct end end, bool is_new,
+		     struct searches sql)
 {
 	const struct noted_values *values = &it->tables[end.record - it->catalog->records];
 	struct db_result place, found = { 0 };
 	int r;
 
-	if (!values->n)
+	if (!values->is_written)
 		return 0;
-	/* Whether the hook counts virtual columns depends on SQLite's version. */
 	r = db_run(it->db,
-		   "SELECT cid, (SELECT count(*) FROM pragma_table_xinfo(?1) AS v "
-		   "WHERE v.cid < c.cid AND v.hidden <> 2) FROM pragma_table_xinfo(?1) AS c "
-		   "WHERE name = ?2 COLLATE NOCASE",
+		   "SELECT max(cid) FILTER (WHERE name = ?2 COLLATE NOCASE), max(hidden = 2) "
+		   "FROM pragma_table_xinfo(?1)",
 		   DB_ARGS(db_text(LAYOUT_NAME(end.record)), db_text(end.column)), &place);
-	for (size_t i = 0; !r && place.n && !found.n && i < values->n; i++) {
+	if (r)
+		return r;
+	/* Beside a virtual column, older versions of SQLite give the hook wrong values. */
+	if (place.rows[0][1].integer)
+		return db_run(it->db, sql.anywhere, DB_NO_ARGS, &found) ?: (int)found.n;
+	for (size_t i = 0; !r && !found.n && i < values->n; i++) {
 		const struct noted_value *at = &values->all[i];
 
-		if (at->is_new == is_new && (at->column == place.rows[0][0].integer ||
-					     at->column == place.rows[0][1].integer))
-			r = db_run(it->db, sql, DB_ARGS(at->value), &found);
+		if (at->is_new == is_new && at->column == place.rows[0][0].integer)
+			r = db_run(it->db, sql.by_value, DB_ARGS(at->value), &found);
 	}
 	return r ?: (int)found.n;
 }
@@ -146,19 +161,25 @@ static int end_check(const struct orphans *it, struct end end, bool is_new, cons
 static int ends_check(const struct orphans *it, struct end child, struct end parent)
 {
 	struct cell_arena *arena = it->db->env.arena;
-	const char *const names[] = { sql_name(LAYOUT_NAME(parent.record), arena),
-				      sql_name(parent.column, arena),
-				      sql_name(LAYOUT_NAME(child.record), arena),
-				      sql_name(child.column, arena) };
-	const char *sql;
+	const char *parents = sql_name(LAYOUT_NAME(parent.record), arena);
+	const char *children = sql_name(LAYOUT_NAME(child.record), arena);
+	const char *key = sql_name(parent.column, arena),
+		   *ref = sql_name(child.column, arena);
+	struct searches sql;
 	int r;
 
-	if (!names[0] || !names[1] || !names[2] || !names[3])
+	if (!parents || !children || !key || !ref)
 		return db_no_memory(it->db);
-	sql = cell_arena_printf(arena,
-				"SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM %s WHERE %s = ?1) "
-				"AND EXISTS (SELECT 1 FROM %s WHERE %s = ?1)",
-				names[0], names[1], names[2], names[3]);
+	sql.by_value = cell_arena_printf(
+		arena,
+		"SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM %s WHERE %s = ?1) "
+		"AND EXISTS (SELECT 1 FROM %s WHERE %s = ?1)",
+		parents, key, children, ref);
+	sql.anywhere = cell_arena_printf(
+		arena,
+		"SELECT 1 FROM %s AS c WHERE c.%s IS NOT NULL AND NOT EXISTS "
+		"(SELECT 1 FROM %s AS p WHERE p.%s = c.%s) LIMIT 1",
+		children, ref, parents, key, ref);
 	r = end_check(it, child, true, sql) ?: end_check(it, parent, false, sql);
 	if (r != DB_ROW)
 		return r;
@@ -179,8 +200,8 @@ static int reference_check(const struct orphans *it, struct end child,
 	struct end parent = { .column = reference->ref_column };
 	int r;
 
-	if (index < 0 ||
-	    (!it->tables[index].n && !it->tables[child.record - it->catalog->records].n))
+	if (index < 0 || (!it->tables[index].is_written &&
+			  !it->tables[child.record - it->catalog->records].is_written))
 		return 0;
 	parent.record = &it->catalog->records[index];
 	r = schema_new(&schema, parent.record->body.at, parent.record->body.len,
@@ -198,7 +219,7 @@ static bool may_name_noted(const struct orphans *it, const struct driver_record 
 	for (size_t i = 0; i < it->catalog->n; i++) {
 		const char *name = it->catalog->records[i].name;
 
-		if (it->tables[i].n &&
+		if (it->tables[i].is_written &&
 		    memmem(record->body.at, record->body.len, name, strlen(name)))
 			return true;
 	}

@@ -11,7 +11,7 @@ struct orphans {
 	struct db *db;
 	const struct catalog *catalog;
 	struct noted_values
-		*tables; /* for each record of CATALOG; NULL until one has a value */
+		*tables; /* for each record of CATALOG; NULL until one is written */
 	struct cell_arena arena;
 	bool is_full;
 };

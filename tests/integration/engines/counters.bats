@@ -243,27 +243,40 @@ parent_check() {
 }
 
 @test "a trigger of SQLite leaves no orphan, and loses no child that it has moved" {
-	local steps statement before
+	local step event statement text before
 	engine_use sqlite
 	counters_build
 	rows_reset
 	before=$(sql 'SELECT * FROM tally; SELECT * FROM line')
-	while read -r steps statement; do
-		timing=BEFORE trigger careless "$([ $steps = d3 ] && echo DELETE || echo UPDATE)" tally true "$statement"
-		run ! ./shop $steps
-		[[ $output == *'a trigger leaves line.tally without its tally'* ||
-			$output == *'a trigger changes line with id 3, which a cascade deletes'* ]]
+	while IFS='|' read -r step event statement text; do
+		timing=BEFORE trigger careless $event tally true "$statement"
+		run ! ./shop $step
+		[[ $output == *"$text"* ]]
 		sql 'DROP TRIGGER careless'
 		[ "$(sql 'SELECT * FROM tally; SELECT * FROM line')" = "$before" ]
 	done <<-TXT
-		i1 DELETE FROM tally WHERE id = 3
-		i1 INSERT INTO line VALUES (9, 77, 0)
-		d3 UPDATE line SET tally = 3 WHERE id = 1
-		d3 UPDATE line SET tally = 1 WHERE tally = 3
+		i1|UPDATE|DELETE FROM tally WHERE id = 3|a trigger leaves line.tally without its tally
+		i1|UPDATE|INSERT INTO line VALUES (9, 77, 0)|a trigger leaves line.tally without its tally
+		d3|DELETE|UPDATE line SET tally = 3 WHERE id = 1|line.tally refers to the tally with id 3
+		d3|DELETE|UPDATE line SET id = -id|line.tally refers to the tally with id 3
+		d3|DELETE|UPDATE line SET tally = 1|a trigger changes line with id 3, which a cascade deletes
 	TXT
 	trigger careful UPDATE tally true 'INSERT INTO line VALUES (9, 1, 0); DELETE FROM line WHERE id = 3; DELETE FROM tally WHERE id = 3'
 	./shop i1
 	[ "$(sql 'SELECT id FROM line ORDER BY id' | xargs)" = '1 9' ]
+}
+
+@test "nor does it in an adopted table with a virtual column" {
+	engine_use sqlite
+	sqlite3 owner.db 'CREATE TABLE tally (twice AS (2 * n), n bigint NOT NULL, other bigint NOT NULL, id INTEGER PRIMARY KEY)'
+	cell -q sqlite adopt shop owner.db
+	counters_build
+	rows_reset
+	trigger careless UPDATE tally 'new.id = 1' 'DELETE FROM tally WHERE id = 3'
+	trigger harmless UPDATE tally 'new.id = 2' 'UPDATE line SET n = n + 1'
+	./shop i2
+	run ! ./shop i1
+	[[ $output == *'a trigger leaves line.tally without its tally'* ]]
 }
 
 # gap_check ENGINE: the line 2 has the number of the line 1, until that one gets another

@@ -499,9 +499,14 @@ static int change_check(struct applying *a, const struct link *link, size_t colu
 static int parent_check(struct applying *a, const struct link *link, void *userdata)
 {
 	const struct net_row *row = userdata;
+	bool may_be_stale = false;
+	const int r = apply_has_server(a) ? 0 : net_may_be_stale(a, &may_be_stale);
 
-	/* Its cascade has left no child. A new one has a check of its own. */
-	if (!row->after && row->is_cascaded && link->on_delete != TABLE_ON_DELETE_RESTRICT)
+	if (r)
+		return r;
+	/* Its cascade has left no child, unless a trigger has changed that one's key. */
+	if (!row->after && row->is_cascaded && link->on_delete != TABLE_ON_DELETE_RESTRICT &&
+	    !may_be_stale)
 		return 0;
 	return change_check(a, link, link->key->columns[0], row->before, row->after);
 }
