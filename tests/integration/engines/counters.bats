@@ -258,12 +258,21 @@ parent_check() {
 		i1|UPDATE|DELETE FROM tally WHERE id = 3|a trigger leaves line.tally without its tally
 		i1|UPDATE|INSERT INTO line VALUES (9, 77, 0)|a trigger leaves line.tally without its tally
 		d3|DELETE|UPDATE line SET tally = 3 WHERE id = 1|line.tally refers to the tally with id 3
-		d3|DELETE|UPDATE line SET id = -id|line.tally refers to the tally with id 3
+		d3|DELETE|UPDATE line SET id = -id, tally = 1|a trigger changes line with id 3, which a cascade deletes
 		d3|DELETE|UPDATE line SET tally = 1|a trigger changes line with id 3, which a cascade deletes
 	TXT
 	trigger careful UPDATE tally true 'INSERT INTO line VALUES (9, 1, 0); DELETE FROM line WHERE id = 3; DELETE FROM tally WHERE id = 3'
 	./shop i1
 	[ "$(sql 'SELECT id FROM line ORDER BY id' | xargs)" = '1 9' ]
+}
+
+@test "nor does it give a child another key, which set_null would miss" {
+	engine_use sqlite
+	counters_build '/ref("tally"/{ s/cascade/set_null/; s/^/bool has_tally;/; }'
+	rows_reset
+	trigger renumbered DELETE tally true 'UPDATE line SET id = -id'
+	run ! ./shop d3
+	[[ $output == *'line.tally refers to the tally with id 3'* ]]
 }
 
 @test "nor does it in an adopted table with a virtual column" {

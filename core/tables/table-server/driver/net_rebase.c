@@ -170,9 +170,7 @@ static bool is_later_row(const struct net_row *row)
 	return row->write && write_flag_number(row->write->told, WRITE_FLAG_ROW) > 1;
 }
 
-/* A cascade is about to delete ROW, which the engine has as FRESH. */
-static int parents_check(const struct applying *a, const struct net_row *row,
-			 const struct value *fresh)
+static bool has_same_parents(const struct net_row *row, const struct value *fresh)
 {
 	const struct schema *schema = row->view->schema;
 
@@ -181,15 +179,25 @@ static int parents_check(const struct applying *a, const struct net_row *row,
 			schema_column_by_number(schema, schema->told->references[i].column);
 
 		if (!value_is_same(&row->stored[at], &fresh[at]))
-			return cell_fail(
-				a->env->err, CELL_FAILED_PRECONDITION,
-				"a trigger changes %s with %s, which a cascade deletes: "
-				"move that row before the deletion",
-				row->view->name,
-				row_key_print(schema, &schema->keys[0], row->stored,
-					      a->env->arena));
+			return false;
 	}
-	return 0;
+	return true;
+}
+
+/* A cascade is about to delete ROW. The engine has it as FRESH; without, it may have a new
+ * key. */
+static int followed_check(const struct applying *a, const struct net_row *row,
+			  const struct value *fresh)
+{
+	const struct schema *schema = row->view->schema;
+
+	if (fresh ? has_same_parents(row, fresh) : apply_has_server(a))
+		return 0;
+	return cell_fail(a->env->err, CELL_FAILED_PRECONDITION,
+			 "a trigger changes %s with %s, which a cascade deletes: "
+			 "change that row before the deletion",
+			 row->view->name,
+			 row_key_print(schema, &schema->keys[0], row->stored, a->env->arena));
 }
 
 int net_rebase(struct applying *a, struct net_row *row)
@@ -212,7 +220,9 @@ int net_rebase(struct applying *a, struct net_row *row)
 	r = a->txn->get(a->txn, view, &view->schema->keys[0], row->stored, &fresh);
 	if (r)
 		return r;
-	if (!fresh.values && row->write && !row->has_followed)
+	if (row->has_followed)
+		return followed_check(a, row, fresh.values);
+	if (!fresh.values && row->write)
 		return refuse_changed(a, row);
 	/* A trigger has deleted a child that only a cascade would have changed. */
 	if (!fresh.values) {
@@ -222,8 +232,6 @@ int net_rebase(struct applying *a, struct net_row *row)
 	r = driver_row_unseal(a->env, view, fresh.values, &fresh.values);
 	if (r || net_rows_are_same(view, row->stored, fresh.values))
 		return r;
-	if (row->has_followed)
-		return parents_check(a, row, fresh.values);
 	if (!apply_has_server(a) && is_later_row(row))
 		return net_refuse_overtaken(a, row->write);
 	return row_rebase(a, row, fresh.values);
