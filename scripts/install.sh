@@ -49,15 +49,24 @@ link() {
 	[ "$(realpath "${path%/*}")" = "$(realpath "${2%/*}")" ] || ln -sfnr "$path" "$2"
 }
 
+# variables_options PROGRAM: those of strip for each name that no function has too
+variables_options() {
+	readelf -sW "$1" | awk '
+		$4 == "OBJECT" { variables[$8] }
+		$4 == "FUNC" { functions[$8] }
+		END { for (name in variables) if (!(name in functions)) print "-N" name }'
+}
+
 # binary MODE SOURCE PATH: a running node must never start half a file
 binary() {
 	install -m "$1" "$2" "$3.new"
 	$STRIP --strip-debug --remove-section=.comment "$3.new"
-	# No backtrace needs these names: aliases, tables of protobuf-c, __func__, and the
+	# No backtrace needs these names: aliases, those of protobuf-c and of variables, and the
 	# imports, which the dynamic symbols repeat.
+	# shellcheck disable=SC2046 # a list of options
 	[ "$1" != 755 ] || $STRIP --strip-debug --wildcard --strip-symbol='*.localalias' \
-		--strip-symbol='google__protobuf__*' --strip-symbol='__*__.*' \
-		--strip-symbol='*@*' "$3.new"
+		--strip-symbol='google__protobuf__*' --strip-symbol='*@*' \
+		$(variables_options "$3.new") "$3.new"
 	[ "$1" != 755 ] || ! $is_system || chrpath -d "$3.new"
 	mv -f "$3.new" "$3"
 }
