@@ -4,8 +4,10 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/value_decimal.h>
 #include <cell/internal/table/write_flags.h>
+#include <ctype.h>
 
 /* Each comparison costs a round trip. A commit with more writes asks the catalog first. */
 #define COMPARED_MAX 8
@@ -198,6 +200,21 @@ int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 	const struct search search = search_of_writes(words);
 
 	return search_run(s, view, &search, ret);
+}
+
+int adopted_reaches_name(struct driver_session *s, const struct driver_view *view,
+			 const char *before, const struct driver_view *table, bool *ret)
+{
+	char *words = cell_arena_printf(cell_arena(s->call), "%s%s", before,
+					external_table_name(table->schema->told));
+
+	if (!words)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	/* The name goes into a pattern, and that into a literal. */
+	for (char *at = words + strlen(before); *at; at++)
+		if (ispunct((unsigned char)*at) && *at != '_')
+			*at = '.';
+	return adopted_reaches(s, view, words, ret);
 }
 
 int adopted_reaches_table(struct driver_session *s, const struct driver_view *view,

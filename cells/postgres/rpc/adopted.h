@@ -35,6 +35,13 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
  */
 int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 		    const char *words, bool *ret);
+/* Patterns for what stands before the name of a table. */
+#define NAME_READ    "(?<!update |new\\.|old\\.)"
+#define NAME_UPDATED "(update|into)\\s+(only\\s+)?(\\S+\\.)?\"?"
+
+/* The same for code that has the name of TABLE behind BEFORE. */
+int adopted_reaches_name(struct driver_session *s, const struct driver_view *view,
+			 const char *before, const struct driver_view *table, bool *ret);
 /* The same for code or a cascade that may reach the table OTHER. */
 int adopted_reaches_table(struct driver_session *s, const struct driver_view *view,
 			  const struct driver_view *other, bool *ret);

@@ -243,6 +243,31 @@ static int trial_read(const struct committing *c, const struct query_request *qu
 	return driver_trial_read(&it.txn, query, found);
 }
 
+int attempt_check_returned(struct committing *c)
+{
+	struct trial_reading it = { .txn = { .commit = c->commit, .get = trial_get },
+				    .s = *c->s };
+	const struct driver_write *last;
+	bool may_differ = false;
+	int r;
+
+	if (!c->in->want_rows)
+		return 0;
+	last = &c->commit->writes[c->in->n_writes - 1];
+	it.s.own = &(struct atomic_session){ .is_committing = true };
+	r = driver_returned_check(&it.txn);
+	if (!r && last->view->now->is_partial &&
+	    write_has_flag(last->told, WRITE_FLAG_RETURNS_OTHER, 0))
+		r = adopted_reaches_name(c->s, last->view, NAME_UPDATED, last->view,
+					 &may_differ);
+	if (r || !may_differ)
+		return r;
+	return cell_refuse(c->call, CELL_UNIMPLEMENTED,
+			   "RETURNING may name a column that the struct of %s lacks, and a "
+			   "trigger may change it: add it to the struct",
+			   last->view->name);
+}
+
 static int repeat_save(struct driver_repeater *repeater)
 {
 	struct committing *c = cell_container_of(repeater, struct trial_reading, repeater)->c;
@@ -304,7 +329,7 @@ int attempt_ask(struct committing *c, const struct query_request *query,
 	inner.in = trial.in;
 	inner.end = NULL;
 	trip_add(c, &trip, STEP_OTHER, 0, "SAVEPOINT cell_query", NULL, 0);
-	r = run_writes(&inner, &trip);
+	r = run_writes(&inner, &trip) ?: attempt_check_returned(&inner);
 	c->commit->is_stale = trial.is_stale;
 	c->commit->violation = trial.violation;
 	c->wants_strict = inner.wants_strict;

@@ -97,6 +97,8 @@ int attempt_query(struct committing *c, const struct query_request *query,
 int attempt_check_reads(struct committing *c, struct trip *trip);
 int attempt_write(struct committing *c);
 int attempt_end(struct committing *c);
+/* Behind the writes of a driver_commit_of_query(): see driver_returned_check(). */
+int attempt_check_returned(struct committing *c);
 /* All three. */
 int attempt_finish(struct committing *c, struct trip *trip);
 int attempt_ask(struct committing *c, const struct query_request *query,

@@ -10,6 +10,7 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/driver/net.h>
 #include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
@@ -155,6 +156,8 @@ static int part_write(struct committing *c, struct hold *hold,
 	c->met_locker = r == CELL_ABORTED;
 	if (!r)
 		r = attempt_write(&inner) ?: pg_run(c->call, c->session, NULL);
+	if (!r && !is_last)
+		r = attempt_check_returned(&inner);
 	hold->now.n_logged = inner.n_logged;
 	c->wants_strict = inner.wants_strict && is_last;
 	c->commit->version = part.version;
@@ -189,20 +192,49 @@ static int write_postpone(struct committing *c, struct hold *hold,
 	return 0;
 }
 
+/* A write to the adopted VIEW passes the postponed ones. No trigger may notice that. */
+static int passing_check(struct committing *c, const struct driver_view *view)
+{
+	int r = driver_links_add(c->s, c->commit);
+
+	for (size_t t = 0; !r && t < c->commit->n_views; t++) {
+		const struct driver_view *own = c->commit->views[t]->now;
+		bool is_read = false;
+
+		if (own->is_adopted || strcmp(own->name, OUTBOX_TABLE) == 0)
+			continue;
+		r = adopted_reaches_name(c->s, view, NAME_READ, own, &is_read);
+		if (!r && !is_read)
+			r = adopted_reaches_name(c->s, own, NAME_READ, view, &is_read);
+		if (!r && is_read)
+			return cell_refuse(c->call, CELL_UNIMPLEMENTED, NET_ORDER_FORMAT,
+					   own->name, view->name);
+	}
+	return r;
+}
+
 static int writes_take(struct committing *c, struct hold *hold)
 {
 	struct table_write *made =
 		cell_arena_calloc(cell_arena(c->call), c->in->n_writes + 1, sizeof *made);
+	const struct driver_view *checked = NULL;
 	size_t n = 0;
 	int r = 0;
 
 	if (!made)
 		return no_memory(slot(c), "the writes of a transaction");
 	for (size_t i = 0; !r && i < c->in->n_writes; i++) {
-		if (is_postponed(hold, &c->commit->writes[i]))
+		const struct driver_view *view = c->commit->writes[i].view;
+
+		if (is_postponed(hold, &c->commit->writes[i])) {
 			r = write_postpone(c, hold, &c->in->writes[i]);
-		else
-			made[n++] = c->in->writes[i];
+			continue;
+		}
+		made[n++] = c->in->writes[i];
+		if (hold->now.postpones && hold->now.n_postponed && view != checked) {
+			r = passing_check(c, view);
+			checked = view;
+		}
 	}
 	return r ?: part_write(c, hold, made, n, false);
 }

@@ -291,6 +291,12 @@ static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *vi
 	return r;
 }
 
+static int txn_triggers_name(struct driver_txn *txn, const struct driver_view *view, unsigned,
+			     const struct driver_view *table, bool *ret)
+{
+	return adopted_reaches_name(of_txn(txn)->c->s, view, NAME_READ, table, ret);
+}
+
 static int txn_changes_others(struct driver_txn *txn, bool *ret)
 {
 	*ret = of_txn(txn)->c->changes_others;
@@ -334,6 +340,7 @@ int reorder_run(struct committing *c)
 				       .get = txn_get,
 				       .scan = txn_scan,
 				       .has_triggers = txn_has_triggers,
+				       .triggers_name = txn_triggers_name,
 				       .changes_others = txn_changes_others };
 	it->engine = (struct net_engine){ .txn = &it->txn,
 					  .step = step_add,

@@ -429,7 +429,8 @@ static void assignment_put(struct strbuf *sql, const char *comma,
  */
 static int update_prepare(struct db *db, const struct driver_view *view,
 			  const struct table_write *told, const struct value *before,
-			  const struct value *after, struct db_statement *ret)
+			  const struct value *after, const char *tail,
+			  struct db_statement *ret)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	const struct binding *own = view->own;
@@ -462,6 +463,7 @@ static int update_prepare(struct db *db, const struct driver_view *view,
 		strbuf_put(&sql, "%s = %s", view->columns[0].quoted, view->columns[0].quoted);
 	strbuf_put(&sql, " WHERE ");
 	sql_put_row_is(&sql, view);
+	strbuf_put(&sql, "%s", tail);
 	return db_prepare(db, strbuf_text(&sql), ret);
 }
 
@@ -495,13 +497,18 @@ static int delete_prepare(struct db *db, const struct driver_view *view,
 
 /* It leaves out the columns that get the owner's defaults. */
 static int insert_prepare(struct db *db, const struct driver_view *view,
-			  const struct table_write *told, struct db_statement *ret)
+			  const struct table_write *told, const char *tail,
+			  struct db_statement *ret)
 {
 	const struct binding *own = view->own;
 	struct strbuf sql = strbuf_new(db->env.arena), values = strbuf_new(db->env.arena);
 
-	if (!view->is_adopted || !told)
+	if (!*tail && (!view->is_adopted || !told))
 		return db_prepare(db, own->insert, ret);
+	if (!view->is_adopted)
+		return db_prepare(db,
+				  cell_arena_printf(db->env.arena, "%s%s", own->insert, tail),
+				  ret);
 	strbuf_put(&sql, "INSERT%s INTO %s", text_after(own->update_verb, "UPDATE"),
 		   view->relation);
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
@@ -512,7 +519,7 @@ static int insert_prepare(struct db *db, const struct driver_view *view,
 	}
 	if (!strbuf_text(&values))
 		return db_no_memory(db);
-	strbuf_put(&sql, ") VALUES (%s)", values.text);
+	strbuf_put(&sql, ") VALUES (%s)%s", values.text, tail);
 	return db_prepare(db, strbuf_text(&sql), ret);
 }
 
@@ -539,13 +546,42 @@ static int json_keep(struct db *db, const struct driver_view *view,
 	return r;
 }
 
+/* For row_read(). NULL without memory. */
+static const char *returning_text(struct db *db, const struct driver_view *view)
+{
+	struct strbuf sql = strbuf_new(db->env.arena);
+
+	strbuf_put(&sql, " RETURNING 0");
+	sql_put_columns(&sql, view);
+	return strbuf_text(&sql);
+}
+
+static int write_step(struct db_statement *statement, const struct driver_view *view,
+		      struct value **ret_written)
+{
+	struct driver_row row = { 0 };
+	int r = db_step(statement);
+
+	if (r != DB_ROW)
+		return r;
+	r = row_read(statement, view, &row);
+	/* check_readable() says why. */
+	if (r == CELL_DATA_LOSS && view->is_adopted)
+		return db_step(statement);
+	*ret_written = row.values;
+	return r ?: db_step(statement);
+}
+
 int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
 	       const struct value *before, const struct value *after,
-	       struct value **ret_stored)
+	       struct rows_outcome *outcome)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	const char *tail = outcome->wants_written ? returning_text(db, view) : "";
 	int r = 0;
 
+	if (!tail)
+		return db_no_memory(db);
 	if (before && after && view->is_adopted && view->schema->has_nested)
 		r = json_keep(db, view, before, &after);
 	if (r)
@@ -554,13 +590,13 @@ int rows_write(struct db *db, const struct driver_view *view, const struct table
 		r = delete_prepare(db, view, &statement)
 			    ?: key_bind(&statement, view, view->schema->keys, before);
 	else if (before)
-		r = update_prepare(db, view, told, before, after, &statement)
+		r = update_prepare(db, view, told, before, after, tail, &statement)
 			    ?: row_bind(&statement, view, told, after);
 	else
-		r = insert_prepare(db, view, told, &statement)
+		r = insert_prepare(db, view, told, tail, &statement)
 			    ?: row_bind(&statement, view, told, after);
 	if (!r)
-		r = db_step(&statement);
+		r = write_step(&statement, view, &outcome->written);
 	if (r)
 		return r;
 	if (!after && !sqlite3_changes(db->handle) &&
@@ -575,7 +611,8 @@ int rows_write(struct db *db, const struct driver_view *view, const struct table
 			db->env.err, CELL_FAILED_PRECONDITION,
 			"a rule or trigger of table %s makes the write change %d rows, not 1",
 			view->name, sqlite3_changes(db->handle));
-	return view->is_adopted && after ? check_readable(db, view, after, ret_stored) : 0;
+	return view->is_adopted && after ? check_readable(db, view, after, &outcome->stored)
+					 : 0;
 }
 
 static int scan_prepare(struct db *db, const struct driver_scan *scan, const char *sql,

@@ -45,10 +45,18 @@ int rows_get(struct db *db, const struct driver_view *view, const struct schema_
 /* Read the float or floats in column I of the stored ROW again, with all their digits. */
 int rows_doubles(struct db *db, const struct driver_view *view, size_t i,
 		 const struct value *row, struct value *ret);
-/* TOLD may be NULL. For an adopted table, it sets *RET_STORED to the row that results. */
+
+/* The row that results from a write. */
+struct rows_outcome {
+	bool wants_written;    /* the caller sets it */
+	struct value *written; /* as the statement's own RETURNING gives it */
+	struct value *stored;  /* behind all triggers; only of an adopted table */
+};
+
+/* TOLD may be NULL. */
 int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
 	       const struct value *before, const struct value *after,
-	       struct value **ret_stored);
+	       struct rows_outcome *outcome);
 /* Record the highest value of a serial COLUMN, so that it is never given out again. */
 int rows_note_serial(struct db *db, const struct driver_view *view, size_t column);
 int rows_count(struct db *db, const struct driver_scan *scan, uint64_t *ret);

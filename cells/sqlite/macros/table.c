@@ -108,7 +108,7 @@ static int rows_convert(struct driver_sink *sink, const struct driver_row *rows,
 			    ?: digits_keep(c, rows[i].values, row);
 		if (!r)
 			r = rows_write(c->db, c->work->to, NULL, c->is_in_place ? row : NULL,
-				       row, &(struct value *){ NULL });
+				       row, &(struct rows_outcome){ 0 });
 		cell_arena_rewind(env->arena, mark);
 	}
 	return r;

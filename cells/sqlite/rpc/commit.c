@@ -11,6 +11,7 @@
 #include "orphans.h"
 #include "places.h"
 #include "query.h"
+#include "triggers.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/driver/external.h>
@@ -52,7 +53,7 @@ static int txn_scan(struct driver_txn *txn, const struct driver_scan *scan,
 
 static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *view, bool *ret)
 {
-	return query_has_triggers(db_of(txn, view), view, ret);
+	return triggers_exist(db_of(txn, view), view, ret);
 }
 
 static int txn_changes_others(struct driver_txn *txn, bool *ret)
@@ -68,9 +69,10 @@ static int txn_changes_others(struct driver_txn *txn, bool *ret)
 	return r;
 }
 
-static int txn_sees_updates(struct driver_txn *txn, const struct driver_view *view, bool *ret)
+static int txn_triggers_name(struct driver_txn *txn, const struct driver_view *view,
+			     unsigned firings, const struct driver_view *table, bool *ret)
 {
-	return query_sees_updates(db_of(txn, view), view, ret);
+	return triggers_name(db_of(txn, view), view, firings, table, ret);
 }
 
 static int txn_write(struct driver_txn *txn, const struct driver_view *view,
@@ -79,6 +81,8 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 {
 	struct attempt *attempt = cell_container_of(txn, struct attempt, txn);
 	struct origin own = attempt->origin;
+	struct rows_outcome row = { .wants_written = txn->commit->is_trial &&
+						     driver_write_is_returned(txn->told) };
 	int r;
 
 	if (view->is_adopted && txn->told)
@@ -86,7 +90,8 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 	if (!view->is_adopted)
 		origin_place(&own, view, before, after);
 	origin_set(view->is_adopted ? &attempt->origin : &own);
-	r = rows_write(db_of(txn, view), view, txn->told, before, after, &txn->stored);
+	r = rows_write(db_of(txn, view), view, txn->told, before, after, &row);
+	txn->stored = row.written ?: row.stored;
 	origin_set(NULL);
 	if (view->is_external && !before)
 		attempt->inserted = view;
@@ -106,7 +111,7 @@ static int query_try(const struct attempt *outer, struct driver_commit *trial,
 	if (r)
 		return r;
 	inner.txn.commit = trial;
-	r = driver_apply(&inner.txn);
+	r = driver_apply(&inner.txn) ?: driver_returned_check(&inner.txn);
 	if (!r && held->found)
 		r = driver_trial_read(&inner.txn, held->in, held->found);
 	else if (!r)
@@ -385,7 +390,7 @@ int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
 			 .scan = txn_scan,
 			 .write = txn_write,
 			 .has_triggers = txn_has_triggers,
-			 .sees_updates = txn_sees_updates,
+			 .triggers_name = txn_triggers_name,
 			 .changes_others = txn_changes_others,
 			 .check_query = txn_check_query },
 	};

@@ -5,6 +5,7 @@
 #include "../sql/shadow.h"
 #include "../sqlite.h"
 #include "places.h"
+#include "triggers.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
@@ -442,39 +443,6 @@ static void traits_take(const struct driver_view *view, const struct query_value
 	traits->follows |= row[4].integer != 0;
 }
 
-/*
- * A trigger runs BEFORE unless its head says AFTER. The words are compared loosely, so that
- * each doubt counts as a yes. Its head has the first INSERT, and any other is a write.
- */
-static const char triggers_sql[] =
-	"SELECT count(*) > 0, coalesce(max(sees), 0), coalesce(max(sees AND (code GLOB "
-	"'* INSERT *INSERT*' OR code GLOB '* INSERT *UPDATE*' OR code GLOB '* INSERT *DELETE*' "
-	"OR code GLOB '* INSERT *REPLACE*INTO*')), 0), "
-	"coalesce(max(head GLOB '* UPDATE *'), 0) FROM (SELECT code, head, "
-	"head GLOB '* INSERT *' AND head NOT GLOB '* AFTER *' AS sees FROM ("
-	"SELECT code, substr(code, 1, coalesce(nullif(instr(code, ' ON '), 0), length(code))) AS head "
-	"FROM (SELECT replace(replace(replace(upper(sql), char(9), ' '), char(10), ' '), "
-	"char(13), ' ') AS code FROM sqlite_schema WHERE type = 'trigger' "
-	"AND tbl_name = ?1 COLLATE NOCASE)))";
-
-int query_has_triggers(struct db *db, const struct driver_view *view, bool *ret)
-{
-	struct db_result found;
-	const int r = db_run(db, triggers_sql, DB_ARGS(db_text(ROWS_TABLE(view))), &found);
-
-	*ret = !r && found.rows[0][0].integer;
-	return r;
-}
-
-int query_sees_updates(struct db *db, const struct driver_view *view, bool *ret)
-{
-	struct db_result found;
-	const int r = db_run(db, triggers_sql, DB_ARGS(db_text(ROWS_TABLE(view))), &found);
-
-	*ret = !r && found.rows[0][3].integer;
-	return r;
-}
-
 /* A restore into the file raises its schema version. Another file is loaded anew. */
 static int generation_read(struct driver_session *s, struct store *store, uint64_t *ret)
 {
@@ -490,14 +458,10 @@ static int traits_read(struct driver_session *s, const struct driver_view *view,
 		       struct query_traits *traits)
 {
 	struct db_result found;
-	int r = session_select(s, rows_store(view), triggers_sql,
-			       DB_ARGS(db_text(ROWS_TABLE(view))), &found);
+	int r = triggers_read_traits(s, view, traits);
 
 	if (r)
 		return r;
-	traits->has_triggers = found.rows[0][0].integer;
-	traits->sees_inserts = found.rows[0][1].integer;
-	traits->acts_on_inserts = found.rows[0][2].integer;
 	if (!view->is_adopted)
 		return generation_read(s, rows_store(view), &traits->generation);
 	r = session_select(s, rows_store(view), traits_sql,

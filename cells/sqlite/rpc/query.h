@@ -27,8 +27,3 @@ int query_hold(struct db *db, const struct query_tables *tables, struct query_he
 /* On a worker, within a commit: as driver_traits_check(), with the traits of the file. */
 int query_traits_check(struct db *db, const struct driver_view *view,
 		       const struct driver_range *note);
-
-/* Whether the table of VIEW has any trigger. */
-int query_has_triggers(struct db *db, const struct driver_view *view, bool *ret);
-/* The same for one on UPDATE. */
-int query_sees_updates(struct db *db, const struct driver_view *view, bool *ret);

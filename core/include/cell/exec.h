@@ -29,7 +29,8 @@ static inline int cell_migrate(struct cell_call *call)
  *
  * With ON CONFLICT, the inserted columns are followed by 0 and those of DO UPDATE, which
  * begin with the key. Then each key that may conflict follows, behind a 0. The columns of an
- * UPDATE with RETURNING are followed by a lone 0.
+ * UPDATE with RETURNING are followed by a lone 0. The columns that RETURNING names come last,
+ * each with a bit of its own.
  */
 int cell_statement_write(struct cell_call *call, const struct cell_statement *statement,
 			 const void *parameters, const struct cell_table *table, int kind,

@@ -36,6 +36,8 @@ struct exec {
 	bool is_by_place;     /* an INSERT without a list of columns */
 	bool is_counted;      /* the caller wants the number of deleted rows */
 	bool *is_excluded; /* for each column: the statement uses it of `excluded`; or NULL */
+	const uint32_t *returned; /* the numbers with RESULT_IS_RETURNED */
+	size_t n_returned;
 	struct known_traits traits;
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */

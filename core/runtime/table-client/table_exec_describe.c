@@ -80,6 +80,10 @@ int table_exec_describe_results(struct exec *exec, const uint32_t *numbers, size
 
 	if (!results)
 		return no_memory(cell_error_slot(exec->call), "a statement");
+	while (end > numbers && end[-1] & RESULT_IS_RETURNED)
+		end--;
+	exec->returned = end;
+	exec->n_returned = (size_t)(numbers + n - end);
 	exec->query.columns = results;
 	exec->query.n_columns = 0;
 	r = action_describe(exec, &exec->action, results, &at, end);

@@ -335,6 +335,12 @@ static void traits_put(const struct exec *exec, struct strbuf *out)
 		flag_put(out, WRITE_FLAG_PLAIN, 0);
 	if (exec->is_by_place && may_be_adopted(exec))
 		flag_put(out, WRITE_FLAG_BY_PLACE, 0);
+	for (size_t i = 0; traits_have_triggers(&exec->traits) && i < exec->n_returned; i++) {
+		const uint32_t number = RESULT_NUMBER(exec->returned[i]);
+
+		flag_put(out, number ? WRITE_FLAG_RETURNED : WRITE_FLAG_RETURNS_OTHER,
+			 number);
+	}
 }
 
 int table_exec_write(struct exec *exec, const struct action *action, struct cell_bytes result)

@@ -209,11 +209,11 @@ int sql_exec_plan_conflict(struct sql_exec *exec)
 
 uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 {
-	uint32_t *numbers =
-		cell_arena_calloc(exec->arena,
-				  1 + exec->n_results +
-					  exec->n_arbiters * (1 + exec->table->n_columns),
-				  sizeof *numbers);
+	uint32_t *numbers = cell_arena_calloc(exec->arena,
+					      1 + exec->n_results +
+						      (exec->n_arbiters + 1) *
+							      (1 + exec->table->n_columns),
+					      sizeof *numbers);
 	size_t n = 0;
 
 	if (!numbers)
@@ -232,6 +232,6 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 	    sql_token_is(exec->conflict.first + 2, "DO") &&
 	    exec->n_results == exec->n_inserted)
 		numbers[0] |= RESULT_SKIPS_ANY_CONFLICT;
-	*ret_n = n;
+	*ret_n = n + sql_exec_put_returned(exec, numbers + n);
 	return numbers;
 }

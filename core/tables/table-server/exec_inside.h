@@ -10,6 +10,9 @@
 /* Refuse a RETURNING that has a system column of PostgreSQL. */
 int sql_exec_check_system_columns(struct sql_exec *exec);
 
+/* Put the numbers that tell cell_statement_write() of a RETURNING. Returns how many. */
+size_t sql_exec_put_returned(const struct sql_exec *exec, uint32_t *numbers);
+
 /* Refuse AT, where WHAT must stand. */
 int sql_exec_expected(struct sql_exec *exec, const struct sql_token *at, const char *what);
 

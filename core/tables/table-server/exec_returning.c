@@ -6,6 +6,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/table/exec_note.h>
+#include <cell/internal/table/write_flags.h>
 #include <cell/internal/text.h>
 #include <strings.h>
 
@@ -32,15 +33,20 @@ static bool is_aggregate(const struct sql_token *at)
 	       sql_token_find(at + 2, at[1].next, ",") == at[1].next;
 }
 
+static bool is_column(const struct sql_exec *sql, const struct sql_token *at)
+{
+	for (size_t i = 0; i < sql->table->n_columns; i++)
+		if (strcasecmp(sql->table->columns[i].name, at->text) == 0)
+			return true;
+	return false;
+}
+
 /* The commit makes the write anew, and PostgreSQL then gives these other values. */
 static bool is_system_column(const struct sql_exec *sql, const struct sql_token *at)
 {
 	if (sql->syntax != SQL_SYNTAX_POSTGRES || sql_token_is(at - 1, "AS") ||
-	    !sql_token_is(at, "xmax cmin cmax xmin ctid"))
+	    !sql_token_is(at, "xmax cmin cmax xmin ctid") || is_column(sql, at))
 		return false;
-	for (size_t i = 0; i < sql->table->n_columns; i++)
-		if (strcasecmp(sql->table->columns[i].name, at->text) == 0)
-			return false;
 	return sql->kind != TABLE_WRITE_KIND_DELETE || !sql_token_is(at, "xmin ctid");
 }
 
@@ -58,6 +64,61 @@ int sql_exec_check_system_columns(struct sql_exec *sql)
 				at->text);
 	return 0;
 }
+
+/* ---- the columns that the list names ---- */
+
+static bool is_star(struct sql_phrase list, const struct sql_token *at)
+{
+	return sql_token_is(at, "*") && (at == list.first || sql_token_is(at - 1, ", ."));
+}
+
+/* Whether AT is a name that may stand for a value. */
+static bool is_operand(const struct sql_token *at)
+{
+	return sql_token_is_name(at) && !sql_token_is(at + 1, "( .") &&
+	       !sql_token_is(at - 1, "AS : :: COLLATE") &&
+	       !sql_token_is(at,
+			     "AS CASE WHEN THEN ELSE END IS NOT NULL AND OR TRUE FALSE IN "
+			     "LIKE ILIKE BETWEEN DISTINCT FROM AT TIME ZONE COLLATE");
+}
+
+/* Whether the list may have COLUMN. NULL stands for those that the struct lacks. */
+static bool list_has(const struct sql_exec *sql, const struct table_column *column)
+{
+	const struct sql_phrase list = sql->returning;
+
+	for (const struct sql_token *at = list.first; at < list.end; at++) {
+		if (is_star(list, at))
+			return true;
+		if (column && sql_token_is_name(at) && !sql_token_is(at - 1, "AS") &&
+		    strcasecmp(at->text, column->name) == 0)
+			return true;
+		if (!is_operand(at) || is_column(sql, at))
+			continue;
+		/* In PostgreSQL, the table's name stands for its whole row. */
+		if (!column || strcasecmp(at->text, sql->alias->text) == 0)
+			return true;
+	}
+	return false;
+}
+
+size_t sql_exec_put_returned(const struct sql_exec *sql, uint32_t *numbers)
+{
+	size_t n = 0;
+
+	if (sql_phrase_is_empty(sql->returning) || sql->kind == TABLE_WRITE_KIND_DELETE)
+		return 0;
+	if (sql->kind == TABLE_WRITE_KIND_INCREMENT)
+		numbers[n++] = 0;
+	for (size_t i = 0; i < sql->table->n_columns; i++)
+		if (list_has(sql, &sql->table->columns[i]))
+			numbers[n++] = RESULT_IS_RETURNED | sql->table->columns[i].number;
+	if (sql->syntax == SQL_SYNTAX_POSTGRES && list_has(sql, NULL))
+		numbers[n++] = RESULT_IS_RETURNED;
+	return n;
+}
+
+/* ---- the query ---- */
 
 static int list_check(struct sql_exec *sql)
 {

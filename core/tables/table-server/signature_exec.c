@@ -220,13 +220,11 @@ void signature_exec_put(struct signature *q, struct cell_piece *piece, const cha
 	const char *noun = q->personal ? "cell_sealed_query" : "cell_statement";
 	size_t n = 0;
 	const uint32_t *numbers = sql_exec_numbers(&q->exec->sql, &n);
-	const bool reads_update =
-		q->exec->back && q->exec->sql.kind == TABLE_WRITE_KIND_INCREMENT;
 	const char *write = cell_macro_printf(
 		q->work,
 		"%s_write(%s, &%s, %s, &cell_%s_table, %d,\n\t\tcell_numbers, %zu, %s)", noun,
 		q->function->parameters[0].name, noun, in, q->exec->noun,
-		(int)q->exec->sql.kind, n + reads_update, q->ret ?: "0");
+		(int)q->exec->sql.kind, n, q->ret ?: "0");
 
 	if (!numbers || !write) {
 		(void)cell_macro_refuse(q->work, q->mine, NULL,
@@ -242,7 +240,7 @@ void signature_exec_put(struct signature *q, struct cell_piece *piece, const cha
 		q->exec->noun);
 	for (size_t i = 0; i < n; i++)
 		cell_piece_put(piece, " %u,", numbers[i]);
-	cell_piece_put(piece, "%s };\n", reads_update ? " 0" : "");
+	cell_piece_put(piece, " };\n");
 	if (q->exec->back)
 		signature_returning_put(q, piece, write);
 	else

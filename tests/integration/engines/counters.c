@@ -4,6 +4,8 @@
  */
 #include <cell/cell.h>
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 struct [[db::table]] tally {
@@ -35,6 +37,30 @@ int line_add(struct cell_call *call, int64_t id);
 [[db::exec("UPDATE line SET n = n + 1 WHERE id >= $1")]]
 int lines_add(struct cell_call *call, int64_t first);
 
+struct number {
+	int64_t n;
+};
+
+[[db::exec("UPDATE tally SET n = n + 1 WHERE id = $1 RETURNING n")]]
+int tally_raise(struct cell_call *call, int64_t id, size_t *ret_n, struct number **ret_rows);
+[[db::exec("UPDATE tally SET n = n + 1 WHERE id >= $1 RETURNING n")]]
+int tallies_raise(struct cell_call *call, int64_t id, size_t *ret_n,
+		  struct number **ret_rows);
+[[db::exec("INSERT INTO tally (id, n, other) VALUES ($1, 5, 0) "
+	   "ON CONFLICT (id) DO UPDATE SET n = tally.n + excluded.n RETURNING n")]]
+int tally_merge(struct cell_call *call, int64_t id, size_t *ret_n, struct number **ret_rows);
+
+static int numbers_print(struct cell_call *call, typeof(tally_raise) *statement, int64_t id)
+{
+	struct number *rows;
+	size_t n;
+	const int err = statement(call, id, &n, &rows);
+
+	for (size_t i = 0; !err && i < n; i++)
+		printf("%" PRId64 "\n", rows[i].n);
+	return err;
+}
+
 static int get_and_update(struct cell_call *call, int64_t id)
 {
 	struct tally row;
@@ -52,6 +78,9 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 	case 'i': return tally_increment_n(call, id, 1);
 	case 'm': return tally_increment_other(call, id, 1);
 	case 'e': return tally_add(call, id);
+	case 'r': return numbers_print(call, tally_raise, id);
+	case 'R': return numbers_print(call, tallies_raise, id);
+	case 'U': return numbers_print(call, tally_merge, id);
 	case 'u': return get_and_update(call, id);
 	case 'p': return tally_put(call, &(struct tally){ .id = id });
 	case 'd': return tally_delete(call, id);

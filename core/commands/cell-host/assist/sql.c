@@ -378,8 +378,6 @@ static int exec_returning(struct exec *exec)
 	r = results_make(exec->step, text, &exec->returning, &exec->layout);
 	if (r != 0)
 		return r;
-	/* The lone 0 of cell_statement_write(). sql_exec_numbers() has left room for it. */
-	exec->n_numbers += exec->sql.kind == TABLE_WRITE_KIND_INCREMENT;
 	return cell_atomically(exec->step->call, returning_run, exec);
 }
 

@@ -132,9 +132,9 @@ static int parking_check(struct driver_txn *txn, const struct net_step *step)
 	bool sees_updates = false;
 	int r;
 
-	if (!step->is_parking || !txn->sees_updates)
+	if (!step->is_parking || !txn->triggers_name)
 		return 0;
-	r = txn->sees_updates(txn, step->view, &sees_updates);
+	r = txn->triggers_name(txn, step->view, FIRING_UPDATE, NULL, &sees_updates);
 	if (r || !sees_updates)
 		return r;
 	return cell_fail(txn->commit->env.err, CELL_FAILED_PRECONDITION,

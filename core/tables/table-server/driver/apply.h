@@ -16,14 +16,21 @@ struct net_row {
 	const struct value *last;         /* AFTER, before it was deleted */
 	size_t turn; /* of WRITE, from 1. With has_followed: see turn_inherit() */
 	size_t base; /* the index of its last whole write, or else of its first write */
-	size_t n_steps_seen; /* `n_steps` when it was read */
+	size_t n_steps_seen;        /* `n_steps` when it was read */
+	struct net_link *followers; /* the rows of its cascade, if triggers may care */
 	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
 	bool was_deleted;
 	bool has_expired;
 	bool is_cascaded;
-	bool has_followed;  /* a cascade has deleted it */
-	bool is_cleared;    /* one has set its reference to NULL */
-	bool spans_trigger; /* one may fire between its writes from BASE on */
+	bool takes_followers; /* they are stored right behind it */
+	bool has_followed;    /* a cascade has deleted it */
+	bool is_cleared;      /* one has set its reference to NULL */
+	bool spans_trigger;   /* one may fire between its writes from BASE on */
+};
+
+struct net_link {
+	struct net_link *next;
+	struct net_row *row;
 };
 
 struct net_rows {
@@ -59,7 +66,15 @@ struct applying {
 	size_t n_searched;      /* writes whose tables are in TRIGGERS */
 	size_t last_triggering; /* the turn of the last of them with triggers, or 0 */
 	size_t last_adopted;    /* the same for an adopted table */
-	bool has_cascaded;      /* the engine has got a deletion with `cascades_fire` */
+	bool has_cascaded;      /* the engine has got a cascade that may fire triggers */
+
+	/* For net_triggers.c: */
+	struct net_naming *namings;
+	size_t n_namings;
+	struct net_cascade *cascades;
+	const struct driver_write *
+		*unstored; /* to Cell's tables, among the first `n_sorted` */
+	size_t n_unstored, n_sorted;
 };
 
 static inline bool apply_has_server(const struct applying *a)
@@ -132,10 +147,29 @@ int net_refuse_overtaken(const struct applying *a, const struct driver_write *wr
 bool net_rows_are_same(const struct driver_view *view, const struct value *a,
 		       const struct value *b);
 
+/* ---- net_triggers.c ---- */
+
+/* Whether the triggers of a later write may see the rows that the deletion of ROW changes. */
+int net_cascade_is_seen(struct applying *a, struct net_row *row, bool *ret);
+/*
+ * Without a server, before the deletion of ROW is stored: whether its cascade must come
+ * first, for its own AFTER triggers. CELL_FAILED_PRECONDITION if other triggers would notice
+ * that.
+ */
+int net_children_come_first(struct applying *a, struct net_row *row, bool *ret);
+/* Adopted children always come before ROW of Cell's table. It fails in the same way. */
+int net_adopted_children_check(struct applying *a, const struct net_row *row);
+/* *RET has unstored writes that triggers need before the adopted write INDEX; or is NULL. */
+int net_earlier_find(struct applying *a, size_t index, const struct driver_view **ret);
+
 /* ---- net_order.c ---- */
 
+/* Put ROW in front of *LIST. */
+int net_link_add(struct applying *a, struct net_link **list, struct net_row *row);
 /* Store ROW, whatever other rows need. */
 int net_store(struct applying *a, struct net_row *row);
+/* Store the cascade of an adopted ROW now, if the trigger of a later write may see it. */
+int net_followers_store(struct applying *a, struct net_row *row);
 /* Store all changed rows. N_WRITES writes have been made so far. */
 int net_store_all(struct applying *a, size_t n_writes);
 

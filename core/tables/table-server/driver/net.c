@@ -424,6 +424,36 @@ static int needs_earlier(struct applying *a, struct driver_write *write)
 	return links_from(a, write->view, on_parent, write);
 }
 
+/* Whether a write behind INDEX may bring a deleted parent back, or move its child. */
+static bool may_undo_cascade(const struct applying *a, size_t index)
+{
+	for (size_t i = index + 1; i < a->commit->in->n_writes; i++) {
+		const struct driver_write *write = &a->commit->writes[i];
+
+		if (!write->view->is_adopted && !driver_write_deletes(write) &&
+		    (write->view->schema->told->n_references ||
+		     net_is_referred(a->commit, write->view)))
+			return true;
+	}
+	return false;
+}
+
+/* FOUND if a trigger needs the earlier writes stored before the write INDEX. */
+static int trigger_needs_earlier(struct applying *a, size_t index)
+{
+	const struct driver_view *earlier;
+	const int r = net_earlier_find(a, index, &earlier);
+
+	if (r || !earlier)
+		return r;
+	if (!has_pending_cascade(a) || !(a->commit->is_trial || may_undo_cascade(a, index)))
+		return FOUND;
+	return cell_fail(a->env->err,
+			 a->commit->is_trial ? CELL_UNIMPLEMENTED : CELL_FAILED_PRECONDITION,
+			 NET_ORDER_FORMAT, earlier->name,
+			 a->commit->writes[index].view->name);
+}
+
 /* The engine checks the other rules of WRITE before it finds the key taken. */
 static int proposed_try(struct applying *a, const struct driver_write *write)
 {
@@ -441,7 +471,7 @@ static int proposed_try(struct applying *a, const struct driver_write *write)
 static int write_adopted(struct applying *a, size_t index)
 {
 	struct driver_write *write = &a->commit->writes[index];
-	int r = needs_earlier(a, write);
+	int r = needs_earlier(a, write) ?: trigger_needs_earlier(a, index);
 
 	if (r == FOUND)
 		r = settle(a, index);
@@ -456,7 +486,8 @@ static int write_adopted(struct applying *a, size_t index)
 	r = write_make(a, index);
 	if (r || !a->written[index] || a->written[index]->after)
 		return r;
-	return reference_cascade_now(a, a->written[index]);
+	r = reference_cascade_now(a, a->written[index]);
+	return r ?: net_followers_store(a, a->written[index]);
 }
 
 /* ---- the whole ---- */

@@ -6,16 +6,56 @@
 
 #include <cell/internal/memory.h>
 
-/* The rows that wait. A chain of them may be too long for the C stack. */
-struct waiting {
-	struct waiting *below;
-	struct net_row *row;
-};
-
 struct ordering {
-	struct waiting *top;
+	struct net_link
+		*top;        /* the rows that wait: a chain may be too long for the C stack */
 	struct net_row *row; /* whose needs are looked for */
 };
+
+static int row_place(struct applying *a, struct net_row *first);
+
+int net_link_add(struct applying *a, struct net_link **list, struct net_row *row)
+{
+	struct net_link *it = cell_arena_alloc(a->env->arena, sizeof *it);
+
+	if (!it)
+		return no_memory(a->env->err, "the rows of a commit");
+	*it = (struct net_link){ .next = *list, .row = row };
+	*list = it;
+	return 0;
+}
+
+static int followers_store(struct applying *a, const struct net_row *row)
+{
+	int r = 0;
+
+	for (const struct net_link *it = row->followers; !r && it; it = it->next) {
+		it->row->takes_followers = true;
+		r = row_place(a, it->row);
+	}
+	return r;
+}
+
+/* In plain SQL, the cascade of ROW comes before its AFTER triggers. */
+static int children_store(struct applying *a, struct net_row *row)
+{
+	bool come_first = false;
+	int r = 0;
+
+	if (!row->after && row->stored && !apply_has_server(a))
+		r = net_children_come_first(a, row, &come_first);
+	if (r || !come_first)
+		return r;
+	return reference_cascade_now(a, row) ?: followers_store(a, row);
+}
+
+int net_followers_store(struct applying *a, struct net_row *row)
+{
+	bool is_seen = false;
+	const int r = row->followers ? net_cascade_is_seen(a, row, &is_seen) : 0;
+
+	return r || !is_seen ? r : followers_store(a, row);
+}
 
 int net_store(struct applying *a, struct net_row *row)
 {
@@ -27,7 +67,10 @@ int net_store(struct applying *a, struct net_row *row)
 		.after = row->after,
 		.is_replaced = row->was_deleted && row->stored && row->after,
 	};
+	const int r = children_store(a, row);
 
+	if (r)
+		return r;
 	row->state = NET_STORED;
 	row->stored = row->after;
 	if (!step.stored && !step.after)
@@ -59,16 +102,20 @@ static struct net_row *holder_find(const struct applying *a, const struct net_ro
 
 static int push(struct applying *a, struct ordering *o, struct net_row *row)
 {
-	struct waiting *it;
-
 	if (!row || row->state != NET_CHANGED)
 		return 0;
-	it = cell_arena_alloc(a->env->arena, sizeof *it);
-	if (!it)
-		return no_memory(a->env->err, "the rows of a commit");
-	*it = (struct waiting){ .below = o->top, .row = row };
-	o->top = it;
-	return 0;
+	return net_link_add(a, &o->top, row);
+}
+
+static int followers_push(struct applying *a, struct ordering *o, const struct net_row *row)
+{
+	int r = 0;
+
+	for (const struct net_link *it = row->followers; !r && it; it = it->next) {
+		it->row->takes_followers = true;
+		r = push(a, o, it->row);
+	}
+	return r;
 }
 
 /* A new parent comes before its child. */
@@ -164,23 +211,36 @@ static int row_place(struct applying *a, struct net_row *first)
 			r = needs_push(a, &o, row);
 			continue;
 		}
-		o.top = o.top->below;
-		if (row->state == NET_WAITING)
-			r = net_rebase(a, row) ?: room_make(a, row) ?: net_store(a, row);
+		o.top = o.top->next;
+		if (row->state != NET_WAITING)
+			continue;
+		r = net_rebase(a, row) ?: room_make(a, row) ?: net_store(a, row);
+		if (!r && row->takes_followers)
+			r = followers_push(a, &o, row);
 	}
 	return r;
 }
 
-/* A deletion whose cascade fires triggers waits for the end, unless it has triggers too. */
+/*
+ * A cascade waits for the end, unless the trigger of a later write may see that. A server's
+ * deletion waits with it if it fires triggers, unless it has triggers too.
+ */
 static int write_place(struct applying *a, struct net_row *row)
 {
-	bool has_triggers;
-	int r;
+	const bool may_wait = !apply_has_server(a) || a->engine->cascades_fire;
+	bool is_now = false;
+	int r = 0;
 
-	if (row->after || !a->engine->cascades_fire)
+	if (row->after || row->state != NET_CHANGED || (!may_wait && !a->commit->is_trial))
 		return row_place(a, row);
-	r = net_has_triggers(a, row->write, &has_triggers);
-	return r || !has_triggers ? r : row_place(a, row);
+	if (a->engine->cascades_fire)
+		r = net_has_triggers(a, row->write, &is_now);
+	if (!r && !is_now)
+		r = net_cascade_is_seen(a, row, &is_now);
+	if (r || (!is_now && a->engine->cascades_fire))
+		return r;
+	row->takes_followers = is_now;
+	return row_place(a, row);
 }
 
 /* A new row stands at its first write, another at its last. Those of cascades follow. */

@@ -286,10 +286,30 @@ static int child_follow(struct applying *a, const struct link *link, struct net_
 		       ?: net_change(a, row, values);
 }
 
-/* The engine has a child as FOUND, with VALUE. The commit may have changed it since. */
-static int child_change(struct applying *a, const struct link *link,
-			const struct value *value, const struct value *found)
+/* Only triggers care for the order of a cascade, and a server has its own. */
+static int order_matters(struct applying *a, bool *ret)
 {
+	*ret = false;
+	return apply_has_server(a) ? 0 : net_may_be_stale(a, ret);
+}
+
+static int follower_add(struct applying *a, struct net_row *parent, struct net_row *row)
+{
+	bool matters;
+	int r = order_matters(a, &matters);
+
+	if (r || !matters)
+		return r;
+	if (!parent->followers && !parent->view->is_adopted && parent->stored)
+		r = net_adopted_children_check(a, parent);
+	return r ?: net_link_add(a, &parent->followers, row);
+}
+
+/* The engine has a child of PARENT as FOUND. The commit may have changed it since. */
+static int child_change(struct applying *a, const struct link *link, struct net_row *parent,
+			const struct value *found)
+{
+	const struct value *value = &parent->before[link->key->columns[0]];
 	struct net_row *row = net_find(a, link->child, found);
 	struct value *values;
 	int r = 0;
@@ -297,10 +317,13 @@ static int child_change(struct applying *a, const struct link *link,
 	if (!row)
 		r = driver_row_copy(a->env, link->child, found, &values)
 			    ?: net_add(a, link->child, values, values, &row);
+	if (r)
+		return r;
+	if (row->after && row->write && !value_equal(&row->after[link->column], value))
+		return 0;
+	r = follower_add(a, parent, row);
 	if (r || !row->after)
 		return r;
-	if (row->write && !value_equal(&row->after[link->column], value))
-		return 0;
 	return child_follow(a, link, row);
 }
 
@@ -324,7 +347,7 @@ static int link_cascade(struct applying *a, const struct link *link, void *userd
 	cell_arena_init(&page.arena, CHILDREN_BYTES_MAX);
 	r = children_scan(a, link, value, 0, &page.reading);
 	for (size_t i = 0; !r && i < page.n; i++)
-		r = child_change(a, link, value, page.rows[i].values);
+		r = child_change(a, link, row, page.rows[i].values);
 	cell_arena_deinit(&page.arena);
 	return r;
 }
@@ -499,8 +522,8 @@ static int change_check(struct applying *a, const struct link *link, size_t colu
 static int parent_check(struct applying *a, const struct link *link, void *userdata)
 {
 	const struct net_row *row = userdata;
-	bool may_be_stale = false;
-	const int r = apply_has_server(a) ? 0 : net_may_be_stale(a, &may_be_stale);
+	bool may_be_stale;
+	const int r = order_matters(a, &may_be_stale);
 
 	if (r)
 		return r;

@@ -309,6 +309,8 @@ int driver_commit_of_query(const struct driver_commit *commit,
 	/* The tables of a transaction keep their numbers. */
 	in->n_tables = commit->in->n_tables;
 	in->tables = commit->in->tables;
+	in->want_rows =
+		in->n_writes && driver_write_is_returned(&in->writes[in->n_writes - 1]);
 	*ret = *commit;
 	ret->in = in;
 	ret->is_trial = true;

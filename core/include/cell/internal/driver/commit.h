@@ -73,6 +73,15 @@ struct driver_commit {
 	bool is_stale;  /* it failed because a table is no longer as its view says */
 };
 
+/* When a trigger fires. */
+enum driver_firing {
+	FIRING_INSERT = 1,
+	FIRING_UPDATE = 2,
+	FIRING_BEFORE_DELETE = 4,
+	FIRING_AFTER_DELETE = 8,
+	FIRING_DELETE = FIRING_BEFORE_DELETE | FIRING_AFTER_DELETE,
+};
+
 /*
  * An open transaction of an engine that only stores rows and keeps indexes unique. Its
  * functions may block. They return 0 or an error, and use the commit's `env`. The engine
@@ -101,9 +110,13 @@ struct driver_txn {
 	/* May be NULL. Whether the owner has put a trigger on VIEW. */
 	int (*has_triggers)(struct driver_txn *txn, const struct driver_view *view,
 			    bool *ret);
-	/* May be NULL. Whether one of those fires on an update. */
-	int (*sees_updates)(struct driver_txn *txn, const struct driver_view *view,
-			    bool *ret);
+	/*
+	 * With has_triggers. Whether those with one of FIRINGS may see TABLE, also through
+	 * views and other triggers. If TABLE is NULL: whether there are such. A server
+	 * gets no NULL, and may leave out a table that they only update.
+	 */
+	int (*triggers_name)(struct driver_txn *txn, const struct driver_view *view,
+			     unsigned firings, const struct driver_view *table, bool *ret);
 	/* With has_triggers. False if no write of the commit can fire any trigger. */
 	int (*changes_others)(struct driver_txn *txn, bool *ret);
 	/* May be NULL. CELL_ABORTED unless RANGE's query still gives its mark. */
@@ -116,6 +129,14 @@ struct driver_txn {
  * `rows` and `violation`. After an error, the engine rolls back.
  */
 int driver_apply(struct driver_txn *txn);
+
+/* Whether WRITE, which may be NULL, has a flag for the RETURNING of its exec. */
+bool driver_write_is_returned(const struct table_write *write);
+/*
+ * Behind the writes of a trial, with `get` and `rows`. CELL_UNIMPLEMENTED if the last ones
+ * are of an exec, and a trigger has changed what its RETURNING names.
+ */
+int driver_returned_check(struct driver_txn *txn);
 
 /*
  * The reply to store: a table.v1.Committed without the version, which the engine stores

@@ -63,6 +63,10 @@
 #define WRITE_FLAG_LOST_NULL 0x1fffffddu
 /* There too, with the number 0: the table's view has `is_partial`. */
 #define WRITE_FLAG_PARTIAL 0x1fffffdcu
+/* Its exec's RETURNING names the column, and its table has triggers. */
+#define WRITE_FLAG_RETURNED 0x1fffffdbu
+/* With the number 0: that RETURNING may also name a column that the struct lacks. */
+#define WRITE_FLAG_RETURNS_OTHER 0x1fffffdau
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"narrow the condition; a program may also leave out ret_n and RETURNING"
@@ -71,7 +75,9 @@
 #define RESULT_IS_DEFAULT 0x80000000u
 /* In the first of them: ON CONFLICT also means the indexes that the struct lacks. */
 #define RESULT_SKIPS_ANY_CONFLICT 0x40000000u
-#define RESULT_NUMBER(column)     ((column) & 0x3fffffffu)
+/* In each of the last: RETURNING names this column. 0 means one that the struct lacks. */
+#define RESULT_IS_RETURNED    0x20000000u
+#define RESULT_NUMBER(column) ((column) & 0x1fffffffu)
 
 #define WRITE_FLAG_BYTES_MAX 10
 

@@ -1,0 +1,154 @@
+#!/usr/bin/env bats
+# A trigger sees no row that its transaction has deleted, by a cascade or otherwise.
+# shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
+
+load counters
+
+trigger_drop() {
+	sql "DROP TRIGGER $1$([ "$database" = sqlite ] || echo " ON $2; DROP FUNCTION $1")"
+}
+
+# after_check: the trigger of a parent counts all children
+after_check() {
+	trigger total DELETE tally 'old.id = 3' "$(adds '10 * (SELECT count(*) FROM line)')"
+	counts_are <<-TXT
+		10 d3
+		11 i2 d3
+		11 d3 i2
+		20 P2 d3
+		10 d3 P2
+		10 D3 d3
+	TXT
+	trigger_drop total tally
+
+	sql 'CREATE VIEW all_lines AS SELECT * FROM line'
+	trigger total DELETE tally 'old.id = 3' 'DELETE FROM post'
+	trigger far DELETE post true "$(adds '(SELECT count(*) FROM all_lines)')"
+	sql 'DELETE FROM reply; DELETE FROM line; DELETE FROM tally; INSERT INTO tally VALUES (2, 0, 0), (3, 0, 0);
+		INSERT INTO line VALUES (1, 2, 0), (3, 3, 0); DELETE FROM post; INSERT INTO post VALUES (1); UPDATE tally SET n = 0'
+	./shop d3
+	[ "$(sql 'SELECT n FROM tally')" = 1 ]
+}
+
+@test "PostgreSQL's AFTER DELETE trigger runs behind the cascade" {
+	engine_use postgres
+	counters_build
+	after_check
+}
+
+@test "so does SQLite's" {
+	engine_use sqlite
+	counters_build
+	after_check
+	rows_reset
+	run ! ./shop d3 u2
+	[[ $output == *'a trigger would see the children of a deleted tally'* ]]
+}
+
+adopted_build() {
+	local n='bigint NOT NULL'
+	local -A columns=([tally]="n $n, other $n" [line]="tally $n, n $n")
+	for table in "$@"; do
+		sqlite3 owner.db "CREATE TABLE $table (id INTEGER PRIMARY KEY, ${columns[$table]})"
+	done
+	cell -q sqlite adopt shop owner.db
+	counters_build
+}
+
+@test "so it does in adopted tables" {
+	engine_use sqlite
+	adopted_build tally line
+	after_check
+}
+
+@test "so it does if only the parent is adopted" {
+	engine_use sqlite
+	adopted_build tally
+	after_check
+}
+
+@test "so it does if only the child is adopted" {
+	engine_use sqlite
+	adopted_build line
+	after_check
+}
+
+@test "SQLite refuses a deletion whose triggers need the children both before and behind it" {
+	local other
+	engine_use sqlite
+	counters_build
+	trigger total DELETE tally 'old.id = 3' "$(adds '(SELECT count(*) FROM line)')"
+	for other in line tally; do
+		timing=BEFORE trigger early DELETE $other true "$(adds '10 * (SELECT count(*) FROM line)')"
+		rows_reset
+		run ! ./shop d3
+		[[ $output == *'an AFTER DELETE trigger of tally would see rows of line'*'delete those first'* ]]
+		[ "$(sql 'SELECT count(*) FROM line')" = 2 ]
+		./shop D3 d3
+		trigger_drop early
+	done
+	timing=BEFORE trigger early DELETE tally 'old.id = 3' "$(adds 10)"
+	trigger changed UPDATE line true "$(adds 100)"
+	counts_are <<<'11 d3'
+}
+
+# later_check: the trigger of a new line counts posts and replies
+later_check() {
+	trigger seen INSERT line 'new.id = 2' \
+		"$(adds '10 * (SELECT count(*) FROM post) + (SELECT count(*) FROM reply)')"
+	counts_are <<-TXT
+		0 x1 P2
+		11 P2 x1
+	TXT
+	trigger followed DELETE reply true "$(adds 100)"
+	counts_are <<-TXT
+		100 x1 P2
+		111 P2 x1
+		101 x1 P2 i2
+		112 P2 u2 x1
+	TXT
+	rows_reset
+	run ! ./shop x1 P2 u2
+	[[ $output == *'a trigger would see the children of a deleted post'*'behind the reads'* ]]
+}
+
+@test "a later write's trigger sees neither the parent nor its children, on PostgreSQL" {
+	engine_use postgres
+	counters_build
+	later_check
+}
+
+@test "nor does it on SQLite" {
+	engine_use sqlite
+	counters_build
+	later_check
+}
+
+# earlier_check: the table line is adopted, and its trigger reads tables that Cell made
+earlier_check() {
+	trigger seen INSERT line 'new.id = 2' 'UPDATE line SET n = (SELECT sum(n) FROM tally) WHERE id = 2'
+	rows_reset
+	./shop i1 P2 i1
+	[ "$(sql 'SELECT n FROM line WHERE id = 2')" = 1 ]
+	trigger_drop seen line
+	trigger seen INSERT line 'new.id = 2' 'UPDATE line SET n = (SELECT count(*) FROM reply) WHERE id = 2'
+	rows_reset
+	./shop x1 P2
+	[ "$(sql 'SELECT n FROM line WHERE id = 2')" = 0 ]
+	rows_reset
+	run ! ./shop x1 P2 u1
+	[[ $output == *'a trigger would see the writes to '*' and line in another order'* ]]
+}
+
+@test "the trigger of an adopted table sees the earlier writes to Cell's tables" {
+	engine_use sqlite
+	adopted_build line
+	earlier_check
+}
+
+@test "so it does on PostgreSQL" {
+	engine_use postgres
+	sql 'CREATE TABLE line (id bigint PRIMARY KEY, tally bigint NOT NULL, n bigint NOT NULL)'
+	counters_build '/ref("tally"/s/\[\[.*\]\]//'
+	earlier_check
+}

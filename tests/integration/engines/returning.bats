@@ -1,0 +1,79 @@
+#!/usr/bin/env bats
+# RETURNING gives what plain SQL gives, or fails. An AFTER trigger may change the row again.
+# shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
+
+load counters
+
+# refused STEP...: nothing is stored
+refused() {
+	rows_reset
+	run ! ./shop "$@"
+	[[ $output == *'a trigger changes tally.n behind the statement, and RETURNING'* ]]
+	[ "$(sql 'SELECT sum(n) FROM tally WHERE id > 1')" = 0 ]
+}
+
+gives() {
+	rows_reset
+	[ "$(./shop "${@:2}" | xargs)" = "$1" ]
+}
+
+returning_check() {
+	trigger stamped UPDATE tally 'new.other = 0' 'UPDATE tally SET other = 7 WHERE id = new.id'
+	gives 1 r2
+	gives '1 1 1' R1
+	gives '5 5 6' U2 U9 r2
+	[ "$(sql 'SELECT other FROM tally WHERE id = 2')" = 7 ]
+
+	trigger raised UPDATE tally 'new.id = 3 AND new.n > old.n' "$(adds 1000)"
+	gives 1 r3
+	gives '1 1001' r3 r2
+	gives '1 1' r2 r3
+	refused R2
+
+	trigger again UPDATE tally 'new.id = 2 AND new.n > old.n AND new.n < 1000' "$(adds 1000)"
+	trigger born INSERT tally 'new.id = 9' 'UPDATE tally SET n = 6 WHERE id = 9'
+	refused r2
+	refused U2
+	refused U9
+	refused i1 u1 r2
+	refused x1 r2
+	gives '' e2 u2
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 1002 ]
+}
+
+@test "RETURNING hides the work of an AFTER trigger or fails, in Cell's SQLite table" {
+	engine_use sqlite
+	counters_build
+	returning_check
+}
+
+@test "the same holds in an owner's SQLite table" {
+	engine_use sqlite
+	external_build
+	returning_check
+}
+
+@test "the same holds in Cell's PostgreSQL table" {
+	engine_use postgres
+	counters_build
+	returning_check
+}
+
+@test "the same holds in an owner's PostgreSQL table" {
+	engine_use postgres
+	external_build
+	returning_check
+}
+
+@test "a column that the struct lacks counts as changed if a trigger may update its table" {
+	engine_use postgres
+	external_build
+	sql 'ALTER TABLE tally ADD hidden bigint NOT NULL DEFAULT 4'
+	counters_build "$to_external; /id = .1 RETURNING/s/RETURNING n/RETURNING hidden AS n/"
+	trigger copied UPDATE tally true 'UPDATE line SET n = new.n'
+	gives 4 r2
+	trigger stamped UPDATE tally 'new.hidden = 4' 'UPDATE public.tally SET hidden = 7 WHERE id = new.id'
+	gives 5 U2
+	run ! ./shop r2
+	[[ $output == *'RETURNING may name a column that the struct of tally lacks'* ]]
+}
