@@ -35,9 +35,9 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
  */
 int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 		    const char *words, bool *ret);
-/* Patterns for what stands before the name of a table. */
+/* Patterns for what stands before the name of a table. _RETURN is in the text of a view. */
 #define NAME_READ    "(?<!update |new\\.|old\\.)"
-#define NAME_UPDATED "(update|into)\\s+(only\\s+)?(\\S+\\.)?\"?"
+#define NAME_UPDATED "((update|into)\\s+(only\\s+)?(\\S+\\.)?\"?|_RETURN.*)"
 
 /* The same for code that has the name of TABLE behind BEFORE. */
 int adopted_reaches_name(struct driver_session *s, const struct driver_view *view,

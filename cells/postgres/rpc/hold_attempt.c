@@ -192,8 +192,19 @@ static int write_postpone(struct committing *c, struct hold *hold,
 	return 0;
 }
 
-/* A write to the adopted VIEW passes the postponed ones. No trigger may notice that. */
-static int passing_check(struct committing *c, const struct driver_view *view)
+static bool postpones_deletion(const struct hold *hold, size_t table)
+{
+	for (size_t i = 0; i < hold->now.n_postponed; i++)
+		if (hold->postponed[i].table == table &&
+		    driver_write_deletes(
+			    &(struct driver_write){ .told = &hold->postponed[i] }))
+			return true;
+	return false;
+}
+
+/* A write to the adopted VIEW passes the postponed ones. No trigger or cascade may notice. */
+static int passing_check(struct committing *c, const struct hold *hold,
+			 const struct driver_view *view)
 {
 	int r = driver_links_add(c->s, c->commit);
 
@@ -206,6 +217,8 @@ static int passing_check(struct committing *c, const struct driver_view *view)
 		r = adopted_reaches_name(c->s, view, NAME_READ, own, &is_read);
 		if (!r && !is_read)
 			r = adopted_reaches_name(c->s, own, NAME_READ, view, &is_read);
+		if (!r && !is_read && postpones_deletion(hold, t))
+			r = adopted_reaches_table(c->s, own, view, &is_read);
 		if (!r && is_read)
 			return cell_refuse(c->call, CELL_UNIMPLEMENTED, NET_ORDER_FORMAT,
 					   own->name, view->name);
@@ -232,7 +245,7 @@ static int writes_take(struct committing *c, struct hold *hold)
 		}
 		made[n++] = c->in->writes[i];
 		if (hold->now.postpones && hold->now.n_postponed && view != checked) {
-			r = passing_check(c, view);
+			r = passing_check(c, hold, view);
 			checked = view;
 		}
 	}

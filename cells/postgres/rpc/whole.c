@@ -20,6 +20,7 @@ struct whole {
 	struct committing *c;
 	const struct driver_view *view;
 	size_t first, n_rows;
+	bool cascades; /* it deletes parents, and that or their cascade fires triggers */
 	struct cell_arena arena;
 	struct pg_value *items; /* all rows of one column, then of the next */
 	const char **casts;
@@ -215,25 +216,30 @@ static int rows_write(struct whole *whole)
 }
 
 /* One by one, the rows give the same result unless an AFTER trigger reads. */
-static int split_check(struct committing *c, const struct driver_view *view, unsigned events)
+static int split_check(const struct whole *whole, unsigned events)
 {
+	struct committing *c = whole->c;
+	const struct driver_view *view = whole->view;
 	bool may_read = false;
-	const int r = adopted_triggers_may_read(c->s, view, events, &may_read);
+	const int r = whole->cascades
+			      ? adopted_reaches(c->s, view, "select|perform|from", &may_read)
+			      : adopted_triggers_may_read(c->s, view, events, &may_read);
 
 	if (r || !may_read)
 		return r;
 	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-			   "an AFTER trigger of %s would not see the later rows of this "
+			   "a trigger of %s would not see the later rows of this "
 			   "exec: " EXEC_ADVICE,
 			   view->name);
 }
 
-static int self_reference_find(struct committing *c, const struct driver_view *view,
-			       bool *ret)
+/* Whether the query TEXT gives a row for the relation of VIEW. */
+static int catalog_has(struct committing *c, const struct driver_view *view, const char *text,
+		       bool *ret)
 {
 	const struct pg_value relation = pg_text_value(view->relation);
 	const struct pg_result *result;
-	const int r = pg_do(c->call, c->session, SELF_REFERENCE_SQL, &relation, 1, &result);
+	const int r = pg_do(c->call, c->session, text, &relation, 1, &result);
 
 	*ret = !r && pg_rows(result);
 	return r;
@@ -260,19 +266,21 @@ int whole_write(struct committing *c, size_t *at)
 	if (!r && !*after && events == TRIGGER_ON_UPDATE)
 		r = exec_trigger_find(c, whole.view, TRIGGER_BEFORE_ROW, events, &after);
 	if (!r && !*after && whole.view->is_adopted && events & TRIGGER_ON_INSERT)
-		r = self_reference_find(c, whole.view, &refers_to_itself);
+		r = catalog_has(c, whole.view, SELF_REFERENCE_SQL, &refers_to_itself);
+	if (!r && events == TRIGGER_ON_DELETE)
+		r = catalog_has(c, whole.view, adopted_cascades_sql, &whole.cascades);
 	if (!r && (*after || refers_to_itself) && has_excluded)
 		r = exec_trigger_find(c, whole.view, TRIGGER_BEFORE_ROW, TRIGGER_ON_INSERT,
 				      &before);
-	if (r || (!*after && !refers_to_itself))
+	if (r || (!*after && !refers_to_itself && !whole.cascades))
 		return r;
 	/* exec_check_excluded() fires a row's BEFORE triggers in a statement of its own. */
 	if (place > 1 || *before)
-		return split_check(c, whole.view, events);
+		return split_check(&whole, events);
 	r = rows_write(&whole);
 	cell_arena_deinit(&whole.arena);
 	if (r == SPLIT)
-		return split_check(c, whole.view, events);
+		return split_check(&whole, events);
 	*at += whole.n_rows;
 	return r;
 }

@@ -10,6 +10,7 @@
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
 #include <cell/internal/table/write_flags.h>
+#include <float.h>
 #include <math.h>
 
 #define BATCH_BYTES (256u << 10)
@@ -286,6 +287,26 @@ static bool is_rounded(const struct value *written, const struct value *stored)
 	       fabs((double)stored->integer) == 0x1p53;
 }
 
+static double decimal_real(const struct value *value)
+{
+	char text[CELL_DECIMAL_TEXT_SIZE];
+
+	return strtod(cell_decimal_format(value_decimal_of(value), text), NULL);
+}
+
+/* A double keeps 15 digits. Any other change is the work of a trigger. */
+static bool is_rounded_decimal(const struct value *written, const struct value *stored)
+{
+	double real;
+
+	if (written->kind != VALUE_DECIMAL || stored->kind != VALUE_DECIMAL ||
+	    value_equal(written, stored))
+		return false;
+	real = decimal_real(written);
+	return isinf(real) ||
+	       fabs(real - decimal_real(stored)) <= fabs(real) * 1e-13 + DBL_MIN;
+}
+
 /* A column such as DATETIME turns the text "7" into a number, which no read would take. */
 static int check_readable(struct db *db, const struct driver_view *view,
 			  const struct value *row, struct value **ret_stored)
@@ -295,7 +316,7 @@ static int check_readable(struct db *db, const struct driver_view *view,
 
 	*ret_stored = stored.values;
 	for (size_t i = 0; !r && stored.values && i < view->schema->n_columns; i++)
-		if (row[i].kind == VALUE_DECIMAL && !value_equal(&row[i], &stored.values[i]))
+		if (is_rounded_decimal(&row[i], &stored.values[i]))
 			return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
 					 "%s.%s stores doubles, and would round the decimal",
 					 view->name, view->columns[i].name);

@@ -124,7 +124,7 @@ int places_check(struct db *db, const char *text, const struct query_tables *tab
 			tokens = sql_tokens(text, db->env.arena);
 		if (!tokens)
 			return db_no_memory(db);
-		if (sql_note_find(text, view->schema->told) != SQL_NOTE_NONE)
+		if (sql_note_find(text, view->schema->told) == SQL_NOTE_ORDER)
 			r = order_check(db, view, COLUMN_ORDER_INSERT);
 		else if (is_named(tokens, view->schema->told->name) &&
 			 has_star_by_place(tokens))

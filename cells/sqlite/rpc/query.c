@@ -250,7 +250,7 @@ int query_hold(struct db *db, const struct query_tables *tables, struct query_he
 			   .in = held->in,
 			   .batch = held->rows,
 			   .batch_bytes = HELD_BYTES_MAX };
-	int r = batch_fill(db, &run);
+	int r = triggers_check_returning(db, held->in->text, tables) ?: batch_fill(db, &run);
 
 	db_finish(&run.statement);
 	if (r)

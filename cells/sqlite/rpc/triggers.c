@@ -2,6 +2,8 @@
 
 #include "../file/rows.h"
 
+#include <cell/internal/table/exec_note.h>
+
 /* Triggers and views. The head of a trigger has its time and its event. */
 #define TEXTS_SQL                                                                            \
 	"texts AS (SELECT type, name, code, "                                                \
@@ -66,6 +68,48 @@ int triggers_exist(struct db *db, const struct driver_view *view, bool *ret)
 
 	*ret = !r && found.n;
 	return r;
+}
+
+/* The query of a DELETE runs before its writes, and the others behind them. */
+static unsigned firings_of(enum sql_note_kind kind)
+{
+	switch (kind) {
+	case SQL_NOTE_INSERT: return FIRING_INSERT;
+	case SQL_NOTE_UPDATE: return FIRING_UPDATE;
+	case SQL_NOTE_UPSERT: return FIRING_INSERT | FIRING_UPDATE;
+	case SQL_NOTE_DELETE: return FIRING_BEFORE_DELETE;
+	default: return 0;
+	}
+}
+
+int triggers_check_returning(struct db *db, const char *text,
+			     const struct query_tables *tables)
+{
+	const struct driver_view *written = NULL;
+	unsigned firings = 0;
+
+	for (size_t i = 0; !firings && i < tables->n; i++) {
+		written = tables->views[i];
+		firings = firings_of(sql_note_find(text, written->schema->told));
+	}
+	for (size_t i = 0; firings && i < tables->n; i++) {
+		const struct driver_view *view = tables->views[i];
+		bool is_named = false;
+		int r = 0;
+
+		/* SQLite leaves open what a subquery sees of the written table. */
+		if (view != written && strcasestr(text, view->schema->told->name))
+			r = triggers_name(db, written, firings, view, &is_named);
+		if (r)
+			return r;
+		if (is_named)
+			return cell_fail(
+				db->env.err, CELL_UNIMPLEMENTED,
+				"RETURNING reads %s, which a trigger may change: run "
+				"its subquery on its own",
+				view->name);
+	}
+	return 0;
 }
 
 int triggers_read_traits(struct driver_session *s, const struct driver_view *view,

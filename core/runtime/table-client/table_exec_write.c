@@ -316,6 +316,14 @@ static bool may_refer_to_later_row(const struct exec *exec)
 	return exec->traits.refers_to_itself && exec->action.kind == TABLE_WRITE_KIND_INSERT;
 }
 
+/* The traits of a table that Cell made in PostgreSQL do not tell of its children's triggers.
+ */
+static bool may_fire_cascade(const struct exec *exec)
+{
+	return exec->action.kind == TABLE_WRITE_KIND_DELETE && exec->traits.holds &&
+	       !exec->traits.is_adopted;
+}
+
 /* An engine that has not told the traits may have the table by the time of the commit. */
 static bool may_be_adopted(const struct exec *exec)
 {
@@ -329,7 +337,8 @@ static void traits_put(const struct exec *exec, struct strbuf *out)
 {
 	if (exec_has_own_triggers(exec))
 		flag_put(out, WRITE_FLAG_TRIGGERED, 0);
-	if (traits_have_triggers(&exec->traits) || may_refer_to_later_row(exec))
+	if (traits_have_triggers(&exec->traits) || may_refer_to_later_row(exec) ||
+	    may_fire_cascade(exec))
 		flag_put(out, WRITE_FLAG_ROW, (uint32_t)exec->n_rows + 1);
 	if (!traits_have_triggers(&exec->traits) && exec->traits.now_us)
 		flag_put(out, WRITE_FLAG_PLAIN, 0);

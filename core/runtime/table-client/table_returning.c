@@ -187,10 +187,12 @@ static int rows_ask(struct returning *it, bool takes_list, size_t *ret_n, void *
 	else if (it->n_keys)
 		r = each_ask(it, ret_n, ret_rows);
 	if (r == CELL_NOT_FOUND || (r == 0 && *ret_n != it->n_keys))
-		return call_refuse(it->call, CELL_FAILED_PRECONDITION,
-				   "RETURNING cannot find a row of %s by the key that was "
-				   "written; if a trigger sets it, use the table's insert",
-				   it->table->name);
+		return call_refuse(
+			it->call, CELL_FAILED_PRECONDITION,
+			"RETURNING cannot find a row of %s by the key that was "
+			"written: a trigger has set another key, or deleted the row; use "
+			"the table's functions",
+			it->table->name);
 	return r < 0 || !deletes ? r : deletions_add(it);
 }
 

@@ -54,9 +54,18 @@ static bool may_read(struct sql_phrase list)
 	return false;
 }
 
+static bool has_subquery(struct sql_phrase list)
+{
+	for (const struct sql_token *at = list.first; at < list.end; at++)
+		if (sql_token_is(at, "SELECT"))
+			return true;
+	return false;
+}
+
 enum sql_note_kind sql_note_of_returning(const struct sql_exec *exec)
 {
-	if (exec->syntax != SQL_SYNTAX_POSTGRES || !may_read(exec->returning))
+	if (!may_read(exec->returning) ||
+	    (exec->syntax != SQL_SYNTAX_POSTGRES && !has_subquery(exec->returning)))
 		return SQL_NOTE_NONE;
 	if (exec->kind == TABLE_WRITE_KIND_DELETE)
 		return SQL_NOTE_DELETE;

@@ -52,7 +52,7 @@ adopted_build() {
 		sqlite3 owner.db "CREATE TABLE $table (id INTEGER PRIMARY KEY, ${columns[$table]})"
 	done
 	cell -q sqlite adopt shop owner.db
-	counters_build
+	counters_build "${edit:-}"
 }
 
 @test "so it does in adopted tables" {
@@ -137,7 +137,7 @@ earlier_check() {
 	[ "$(sql 'SELECT n FROM line WHERE id = 2')" = 0 ]
 	rows_reset
 	run ! ./shop x1 P2 u1
-	[[ $output == *'a trigger would see the writes to '*' and line in another order'* ]]
+	[[ $output == *'would see the writes to '*' and line in another order'* ]]
 }
 
 @test "the trigger of an adopted table sees the earlier writes to Cell's tables" {
@@ -151,4 +151,101 @@ earlier_check() {
 	sql 'CREATE TABLE line (id bigint PRIMARY KEY, tally bigint NOT NULL, n bigint NOT NULL)'
 	counters_build '/ref("tally"/s/\[\[.*\]\]//'
 	earlier_check
+}
+
+# family_build: the replies belong to lines, which are adopted
+family_build() {
+	edit='s/ref("post"/ref("line"/' adopted_build line
+}
+
+family_reset() {
+	sql 'DELETE FROM reply; DELETE FROM line; DELETE FROM tally; INSERT INTO tally VALUES (1, 0, 0), (2, 0, 0), (3, 0, 0);
+		INSERT INTO line VALUES (1, 1, 0), (3, 3, 0); INSERT INTO reply VALUES (1, 1), (3, 3); UPDATE tally SET n = 0'
+}
+
+@test "the cascade goes on through an adopted child, before the parent's AFTER trigger" {
+	engine_use sqlite
+	family_build
+	trigger total DELETE tally 'old.id = 3' "$(adds '(SELECT count(*) FROM reply)')"
+	family_reset
+	./shop d3
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 1 ]
+}
+
+@test "no trigger finds the adopted children of a later deletion gone" {
+	engine_use sqlite
+	family_build
+	trigger total DELETE tally 'old.id = 3' "$(adds '(SELECT count(*) FROM line)')"
+	family_reset
+	run ! ./shop d3 d1
+	[[ $output == *'a cascade changes the adopted table line before tally: delete the children first'* ]]
+	./shop D3 d3 D1 d1
+	[ "$(sql 'SELECT n FROM tally')" = 1 ]
+}
+
+@test "nor a row gone that one cascade clears, and a later one deletes" {
+	engine_use sqlite
+	counters_build 's/.*ref("post".*/&\nbool has_tally; [[db::ref("tally", on_delete = set_null)]] int64_t tally;/'
+	trigger seen INSERT line 'new.id = 2' "$(adds '(SELECT count(*) FROM reply WHERE tally IS NULL)')"
+	rows_reset
+	sql 'UPDATE reply SET tally = 3'
+	run ! ./shop d3 P2 x1
+	[[ $output == *'a trigger would see a row of reply between two of its changes'* ]]
+	./shop d3 P2
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 1 ]
+}
+
+# orphan_check: the line 2 is put under the tally 2
+orphan_check() {
+	local steps
+	counters_build
+	for steps in 'd2 P2' 'd2 P2 p1'; do
+		rows_reset
+		run ! ./shop $steps
+		[[ $output == *'line'*'refers to'* ]]
+		[ "$(sql 'SELECT count(*) FROM tally')" = 3 ]
+	done
+	./shop d2 P2 p2 d3
+	[ "$(sql 'SELECT id FROM line ORDER BY id' | xargs)" = '1 2' ]
+	./shop P4 d2
+	[ "$(sql 'SELECT count(*) FROM line')" = 0 ]
+}
+
+@test "no cascade takes an adopted row that is written behind the deletion, on SQLite" {
+	engine_use sqlite
+	adopted_build line
+	orphan_check
+}
+
+@test "nor on PostgreSQL" {
+	engine_use postgres
+	counters_build 's/ line {/ early {/; /db::exec(.UPDATE line/,+1d; /return lines\?_/d'
+	sql 'CREATE TABLE line (id bigint PRIMARY KEY, tally bigint NOT NULL REFERENCES tally ON DELETE CASCADE, n bigint NOT NULL)'
+	orphan_check
+	# The read behind a trigger makes the write at once.
+	timing=BEFORE trigger stamped INSERT line true 'new.n = 5'
+	rows_reset
+	run ! ./shop d2 P2 E3
+	[[ $output == *'the writes to tally and line in another order'* ]]
+}
+
+# statement_check: the posts 1 and 2 go in one statement
+statement_check() {
+	trigger followed DELETE reply true "$(adds '1 + 10 * (SELECT count(*) FROM post)')"
+	rows_reset
+	sql 'INSERT INTO post VALUES (2); INSERT INTO reply VALUES (2, 2); UPDATE tally SET n = 0'
+	./shop X1
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 2 ]
+}
+
+@test "PostgreSQL deletes all parents of an exec before the triggers of their children" {
+	engine_use postgres
+	counters_build
+	statement_check
+}
+
+@test "so it does in the owner's tables" {
+	engine_use postgres
+	external_build
+	statement_check
 }

@@ -1,6 +1,7 @@
 /*
  * counters STEP...: make the steps in one transaction. A step is a letter and an id.
  * The command $AFTERWARDS then runs, and gives the exit status.
+ * With the command $BETWEEN, the steps are made before it and again behind it.
  */
 #include <cell/cell.h>
 
@@ -36,6 +37,9 @@ int line_add(struct cell_call *call, int64_t id);
 
 [[db::exec("UPDATE line SET n = n + 1 WHERE id >= $1")]]
 int lines_add(struct cell_call *call, int64_t first);
+
+[[db::exec("DELETE FROM post WHERE id >= $1")]]
+int posts_delete(struct cell_call *call, int64_t first);
 
 struct number {
 	int64_t n;
@@ -90,6 +94,7 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 	case 'P': return line_insert(call, &(struct line){ .id = id, .tally = 2 });
 	case 'D': return line_delete(call, id);
 	case 'x': return post_delete(call, id);
+	case 'X': return posts_delete(call, id);
 	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "no step '%c'", verb);
 	}
 }
@@ -106,8 +111,10 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 int main(int, char **argv)
 {
 	struct cell_call *call = cell_open("shop");
-	const int err = steps_make(call, argv + 1);
+	int err = steps_make(call, argv + 1);
 
+	if (!err && getenv("BETWEEN") && system(getenv("BETWEEN")) == 0)
+		err = steps_make(call, argv + 1);
 	if (getenv("AFTERWARDS"))
 		return system(getenv("AFTERWARDS")) != 0;
 	return cell_exit(call, err);

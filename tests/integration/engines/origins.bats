@@ -90,6 +90,10 @@ check_owner() {
 
 @test "SQLite stores the random values and times that were read" {
 	start_sqlite
+	# RETURNING cannot show an AFTER trigger's work, so a BEFORE trigger makes that value.
+	stamp="${stamp/ BEGIN/ WHEN new.n <> 4 BEGIN};
+		CREATE TRIGGER early BEFORE UPDATE OF n ON item WHEN new.n = 4
+		BEGIN UPDATE item SET noise = random() WHERE id = new.id; END"
 	check_values
 }
 

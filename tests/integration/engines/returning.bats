@@ -77,3 +77,45 @@ returning_check() {
 	run ! ./shop r2
 	[[ $output == *'RETURNING may name a column that the struct of tally lacks'* ]]
 }
+
+@test "so it does if the trigger updates a view of that table" {
+	engine_use postgres
+	external_build
+	sql 'ALTER TABLE tally ADD hidden bigint NOT NULL DEFAULT 4; CREATE VIEW shown AS SELECT * FROM tally'
+	counters_build "$to_external; /id = .1 RETURNING/s/RETURNING n/RETURNING hidden AS n/"
+	trigger stamped UPDATE tally 'new.hidden = 4' 'UPDATE shown SET hidden = 7 WHERE id = new.id'
+	rows_reset
+	run ! ./shop r2
+	[[ $output == *'RETURNING may name a column that the struct of tally lacks'* ]]
+}
+
+@test "a subquery in SQLite's RETURNING cannot read what a trigger may write" {
+	engine_use sqlite
+	counters_build '/id = .1 RETURNING/s/RETURNING n/RETURNING (SELECT count(*) FROM post) AS n/'
+	trigger copied UPDATE tally true 'UPDATE line SET n = new.n'
+	gives 1 r2
+	trigger noted UPDATE tally 'new.n = 1' 'INSERT INTO post VALUES (7)'
+	rows_reset
+	run ! ./shop r2
+	[[ $output == *'RETURNING reads post, which a trigger may change'* ]]
+}
+
+@test "a trigger of SQLite may change a decimal" {
+	engine_use sqlite
+	sqlite3 owner.db 'CREATE TABLE tally (id INTEGER PRIMARY KEY, n bigint NOT NULL, other DECIMAL(5, 2) NOT NULL)'
+	cell -q sqlite adopt shop owner.db
+	counters_build "/case 'm'/d; s/.*int64_t other/cell_decimal other/; /cell.h>/{ p; s/cell.h/decimal.h/; }"
+	rows_reset
+	trigger priced UPDATE tally 'new.n > old.n' 'UPDATE tally SET other = other + 1.5 WHERE id = new.id'
+	./shop i2 r1
+	[ "$(sql 'SELECT sum(other) FROM tally')" = 3.0 ]
+}
+
+@test "a running program names the new trigger that skips its row" {
+	engine_use sqlite
+	counters_build
+	rows_reset
+	echo "CREATE TRIGGER lazy BEFORE UPDATE ON tally BEGIN SELECT raise(ignore); END;" >lazy.sql
+	BETWEEN="sqlite3 $(cell sqlite path shop) <lazy.sql" run ! ./shop r2
+	[[ $output == *'a rule or trigger of table tally makes the write change 0 rows'* ]]
+}

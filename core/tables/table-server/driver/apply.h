@@ -18,10 +18,13 @@ struct net_row {
 	size_t base; /* the index of its last whole write, or else of its first write */
 	size_t n_steps_seen;        /* `n_steps` when it was read */
 	struct net_link *followers; /* the rows of its cascade, if triggers may care */
+	const struct net_row *root; /* of a follower: the first deletion that reaches it */
 	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
 	bool was_deleted;
 	bool has_expired;
 	bool is_cascaded;
+	bool changes_twice; /* a cascade clears it, and another deletion or a write reaches it
+			     */
 	bool takes_followers; /* they are stored right behind it */
 	bool has_followed;    /* a cascade has deleted it */
 	bool is_cleared;      /* one has set its reference to NULL */
@@ -67,6 +70,8 @@ struct applying {
 	size_t last_triggering; /* the turn of the last of them with triggers, or 0 */
 	size_t last_adopted;    /* the same for an adopted table */
 	bool has_cascaded;      /* the engine has got a cascade that may fire triggers */
+
+	struct net_late *late; /* of net_adopted.c */
 
 	/* For net_triggers.c: */
 	struct net_naming *namings;
@@ -161,6 +166,13 @@ int net_children_come_first(struct applying *a, struct net_row *row, bool *ret);
 int net_adopted_children_check(struct applying *a, const struct net_row *row);
 /* *RET has unstored writes that triggers need before the adopted write INDEX; or is NULL. */
 int net_earlier_find(struct applying *a, size_t index, const struct driver_view **ret);
+
+/* ---- net_adopted.c ---- */
+
+/* WRITE gives values to an adopted row while a cascade waits. Note its deleted ancestors. */
+int net_late_note(struct applying *a, const struct driver_write *write);
+/* Before the cascade: CELL_FAILED_PRECONDITION unless they have come back. */
+int net_late_check(struct applying *a);
 
 /* ---- net_order.c ---- */
 

@@ -211,7 +211,7 @@ static int settle(struct applying *a, size_t n_writes)
 	int r = 0;
 
 	if (!a->commit->is_trial)
-		r = reference_cascade(a);
+		r = net_late_check(a) ?: reference_cascade(a);
 	if (!r)
 		r = net_store_all(a, n_writes);
 	net_forget(a);
@@ -475,6 +475,9 @@ static int write_adopted(struct applying *a, size_t index)
 
 	if (r == FOUND)
 		r = settle(a, index);
+	if (!r && !a->commit->is_trial && !driver_write_deletes(write) &&
+	    has_pending_cascade(a))
+		r = net_late_note(a, write);
 	if (r)
 		return r;
 	a->last_adopted = index + 1;

@@ -7,12 +7,12 @@
 #include <cell/internal/memory.h>
 
 struct ordering {
-	struct net_link
-		*top;        /* the rows that wait: a chain may be too long for the C stack */
+	/* The rows that wait. A chain of them may be too long for the C stack. */
+	struct net_link *top;
 	struct net_row *row; /* whose needs are looked for */
 };
 
-static int row_place(struct applying *a, struct net_row *first);
+static int followers_store(struct applying *a, const struct net_row *row);
 
 int net_link_add(struct applying *a, struct net_link **list, struct net_row *row)
 {
@@ -23,17 +23,6 @@ int net_link_add(struct applying *a, struct net_link **list, struct net_row *row
 	*it = (struct net_link){ .next = *list, .row = row };
 	*list = it;
 	return 0;
-}
-
-static int followers_store(struct applying *a, const struct net_row *row)
-{
-	int r = 0;
-
-	for (const struct net_link *it = row->followers; !r && it; it = it->next) {
-		it->row->takes_followers = true;
-		r = row_place(a, it->row);
-	}
-	return r;
 }
 
 /* In plain SQL, the cascade of ROW comes before its AFTER triggers. */
@@ -107,13 +96,23 @@ static int push(struct applying *a, struct ordering *o, struct net_row *row)
 	return net_link_add(a, &o->top, row);
 }
 
+/* An adopted follower is stored already, but its own may not be. */
 static int followers_push(struct applying *a, struct ordering *o, const struct net_row *row)
 {
 	int r = 0;
 
 	for (const struct net_link *it = row->followers; !r && it; it = it->next) {
-		it->row->takes_followers = true;
-		r = push(a, o, it->row);
+		struct net_row *follower = it->row;
+
+		if (follower->takes_followers || follower->state == NET_WAITING)
+			continue;
+		if (follower->changes_twice && follower->state == NET_CHANGED)
+			return cell_fail(a->env->err, CELL_FAILED_PRECONDITION,
+					 "a trigger would see a row of %s between two of its "
+					 "changes: use two transactions",
+					 follower->view->name);
+		follower->takes_followers = true;
+		r = net_link_add(a, &o->top, follower);
 	}
 	return r;
 }
@@ -199,26 +198,38 @@ static int room_make(struct applying *a, struct net_row *row)
 	return links_to(a, row->view, children_detach, row);
 }
 
-static int row_place(struct applying *a, struct net_row *first)
+static int waiting_store(struct applying *a, struct ordering *o)
 {
-	struct ordering o = { 0 };
-	int r = push(a, &o, first);
+	int r = 0;
 
-	while (!r && o.top) {
-		struct net_row *row = o.top->row;
+	while (!r && o->top) {
+		struct net_row *row = o->top->row;
 
 		if (row->state == NET_CHANGED) {
-			r = needs_push(a, &o, row);
+			r = needs_push(a, o, row);
 			continue;
 		}
-		o.top = o.top->next;
-		if (row->state != NET_WAITING)
-			continue;
-		r = net_rebase(a, row) ?: room_make(a, row) ?: net_store(a, row);
+		o->top = o->top->next;
+		if (row->state == NET_WAITING)
+			r = net_rebase(a, row) ?: room_make(a, row) ?: net_store(a, row);
 		if (!r && row->takes_followers)
-			r = followers_push(a, &o, row);
+			r = followers_push(a, o, row);
 	}
 	return r;
+}
+
+static int row_place(struct applying *a, struct net_row *row)
+{
+	struct ordering o = { 0 };
+
+	return push(a, &o, row) ?: waiting_store(a, &o);
+}
+
+static int followers_store(struct applying *a, const struct net_row *row)
+{
+	struct ordering o = { 0 };
+
+	return followers_push(a, &o, row) ?: waiting_store(a, &o);
 }
 
 /*

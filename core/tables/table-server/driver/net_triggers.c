@@ -152,9 +152,11 @@ static int on_link(struct applying *a, const struct link *link, void *userdata)
 	return r ?: is_in_the_way;
 }
 
-/* Returns 1 if the engine has children of ROW that a cascade changes. */
+/* Returns 1 if ROW has children that a cascade changes. */
 static int has_children(struct applying *a, struct net_row *row)
 {
+	if (row->followers)
+		return 1;
 	return links_to(a, row->view, on_link, row);
 }
 
@@ -168,7 +170,7 @@ static int trial_check(struct applying *a, struct net_row *row)
 		return r;
 	return cell_fail(a->env->err, CELL_UNIMPLEMENTED,
 			 "a trigger would see the children of a deleted %s, which stay until "
-			 "the commit: delete it behind the reads, or use two transactions",
+			 "the commit: delete it behind the reads and execs",
 			 row->view->name);
 }
 
@@ -256,27 +258,6 @@ static int needs_parent_first(struct applying *a, const struct driver_view *view
 	return names(a, below.view, below.firings, view, ret);
 }
 
-int net_adopted_children_check(struct applying *a, const struct net_row *row)
-{
-	struct net_cascade *cascade;
-	int r = cascade_of(a, row->view, &cascade);
-
-	for (size_t i = 0; !r && i < cascade->n_below; i++) {
-		const struct below below = cascade->below[i];
-		bool is_noticed = false;
-
-		if (below.view->is_adopted)
-			r = needs_parent_first(a, row->view, below, &is_noticed);
-		if (!r && is_noticed)
-			return cell_fail(
-				a->env->err, CELL_FAILED_PRECONDITION,
-				"a trigger would notice that a cascade changes the "
-				"adopted table %s before %s: delete the children first",
-				below.view->name, row->view->name);
-	}
-	return r;
-}
-
 int net_children_come_first(struct applying *a, struct net_row *row, bool *ret)
 {
 	const struct driver_view *seen = NULL;
@@ -345,23 +326,69 @@ static int unstored_add(struct applying *a, const struct driver_write *write)
 	return 0;
 }
 
-int net_earlier_find(struct applying *a, size_t index, const struct driver_view **ret)
+/* Bring `unstored` up to the first N_WRITES. It may have later ones already. */
+static int unstored_find(struct applying *a, size_t n_writes)
 {
 	const struct driver_write *writes = a->commit->writes;
-	bool may_be_stale = false;
 	int r = 0;
 
-	*ret = NULL;
 	if (a->n_sorted <= a->n_writes_stored) {
 		a->n_sorted = a->n_writes_stored;
 		a->n_unstored = 0;
 	}
-	for (; !r && a->n_sorted < index; a->n_sorted++)
+	for (; !r && a->n_sorted < n_writes; a->n_sorted++)
 		if (!writes[a->n_sorted].view->is_adopted)
 			r = unstored_add(a, &writes[a->n_sorted]);
+	return r;
+}
+
+int net_earlier_find(struct applying *a, size_t index, const struct driver_view **ret)
+{
+	bool may_be_stale = false;
+	int r = unstored_find(a, index);
+
+	*ret = NULL;
 	if (!r && a->n_unstored)
 		r = net_may_be_stale(a, &may_be_stale);
 	for (size_t i = 0; !r && may_be_stale && !*ret && i < a->n_unstored; i++)
-		r = writes_meet(a, a->unstored[i], &writes[index], ret);
+		r = writes_meet(a, a->unstored[i], &a->commit->writes[index], ret);
+	return r;
+}
+
+/* Whether triggers notice it if the rows of BELOW change before the writes ahead of LAST. */
+static int needs_writes_first(struct applying *a, const struct driver_write *last,
+			      struct below below, bool *ret)
+{
+	int r = unstored_find(a, (size_t)(last - a->commit->writes));
+
+	for (size_t i = 0; !r && !*ret && i < a->n_unstored && a->unstored[i] < last; i++) {
+		r = write_names(a, a->unstored[i], below.view, ret);
+		if (!r && !*ret)
+			r = names(a, below.view, below.firings, a->unstored[i]->view, ret);
+	}
+	return r;
+}
+
+int net_adopted_children_check(struct applying *a, const struct net_row *row)
+{
+	struct net_cascade *cascade;
+	int r = cascade_of(a, row->view, &cascade);
+
+	for (size_t i = 0; !r && i < cascade->n_below; i++) {
+		const struct below below = cascade->below[i];
+		bool is_noticed = false;
+
+		if (!below.view->is_adopted)
+			continue;
+		r = needs_parent_first(a, row->view, below, &is_noticed);
+		if (!r && !is_noticed && row->write)
+			r = needs_writes_first(a, row->write, below, &is_noticed);
+		if (!r && is_noticed)
+			return cell_fail(
+				a->env->err, CELL_FAILED_PRECONDITION,
+				"a trigger would notice that a cascade changes the "
+				"adopted table %s before %s: delete the children first",
+				below.view->name, row->view->name);
+	}
 	return r;
 }

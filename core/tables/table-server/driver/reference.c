@@ -293,13 +293,20 @@ static int order_matters(struct applying *a, bool *ret)
 	return apply_has_server(a) ? 0 : net_may_be_stale(a, ret);
 }
 
-static int follower_add(struct applying *a, struct net_row *parent, struct net_row *row)
+static int follower_add(struct applying *a, const struct link *link, struct net_row *parent,
+			struct net_row *row)
 {
+	const struct net_row *root = parent->root ?: parent;
 	bool matters;
 	int r = order_matters(a, &matters);
 
 	if (r || !matters)
 		return r;
+	if (!row->root)
+		row->root = root;
+	if (row->is_cleared || link->on_delete != TABLE_ON_DELETE_CASCADE)
+		row->changes_twice |=
+			row->root != root || (row->write && row->turn > root->turn);
 	if (!parent->followers && !parent->view->is_adopted && parent->stored)
 		r = net_adopted_children_check(a, parent);
 	return r ?: net_link_add(a, &parent->followers, row);
@@ -321,7 +328,7 @@ static int child_change(struct applying *a, const struct link *link, struct net_
 		return r;
 	if (row->after && row->write && !value_equal(&row->after[link->column], value))
 		return 0;
-	r = follower_add(a, parent, row);
+	r = follower_add(a, link, parent, row);
 	if (r || !row->after)
 		return r;
 	return child_follow(a, link, row);

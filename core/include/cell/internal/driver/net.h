@@ -16,8 +16,8 @@
 #include <cell/internal/driver/commit.h>
 
 #define NET_PARKING_TEXT "an interim value of a swap: give one row a free value first"
-#define NET_ORDER_FORMAT                                                                     \
-	"a trigger would see the writes to %s and %s in another order: make them before "    \
+#define NET_ORDER_FORMAT                                                                               \
+	"a trigger or a cascade would see the writes to %s and %s in another order: make them before " \
 	"the deletions of the transaction"
 
 /* One change of a stored row, in a newest view. The rows are finished, and not sealed. */

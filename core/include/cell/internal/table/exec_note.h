@@ -16,7 +16,7 @@ enum sql_note_kind {
 	SQL_NOTE_ORDER = 'o',
 	/* The same, but a star gives the order of a table in PostgreSQL. */
 	SQL_NOTE_STAR = 's',
-	/* The RETURNING of this kind of statement may read tables of PostgreSQL. */
+	/* The RETURNING of this kind of statement may read tables. */
 	SQL_NOTE_INSERT = 'i',
 	SQL_NOTE_UPDATE = 'u',
 	SQL_NOTE_UPSERT = 'c',
