@@ -2,6 +2,7 @@
 
 #include "../file/rows.h"
 
+#include <assert.h>
 #include <cell/internal/table/exec_note.h>
 
 /* Triggers and views. The head of a trigger has its time and its event. */
