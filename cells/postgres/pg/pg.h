@@ -152,7 +152,7 @@ void pg_roll_back(struct cell_call *call, struct pg_session *session);
 int pg_run(struct cell_call *call, struct pg_session *session,
 	   const struct pg_result *const **ret_results);
 
-/* One statement: pg_add() and pg_run(). RET may be NULL. */
+/* One statement: pg_add() and pg_run(). RET may be NULL. Others may be pending. */
 int pg_do(struct cell_call *call, struct pg_session *session, const char *text,
 	  const struct pg_value *values, size_t n, const struct pg_result **ret);
 

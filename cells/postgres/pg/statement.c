@@ -463,7 +463,7 @@ int pg_do(struct cell_call *call, struct pg_session *session, const char *text,
 		r = pg_run(call, session, &results);
 	}
 	if (!r && ret)
-		*ret = results[0];
+		*ret = results[session->n_results - 1];
 	return r;
 }
 
