@@ -309,14 +309,15 @@ static bool is_rounded_decimal(const struct value *written, const struct value *
 
 /* A column such as DATETIME turns the text "7" into a number, which no read would take. */
 static int check_readable(struct db *db, const struct driver_view *view,
-			  const struct value *row, struct value **ret_stored)
+			  const struct value *row, struct rows_outcome *outcome)
 {
 	struct driver_row stored = { 0 };
 	int r = rows_get(db, view, view->schema->keys, row, &stored);
+	const struct value *written = outcome->written ?: stored.values;
 
-	*ret_stored = stored.values;
-	for (size_t i = 0; !r && stored.values && i < view->schema->n_columns; i++)
-		if (is_rounded_decimal(&row[i], &stored.values[i]))
+	outcome->stored = stored.values;
+	for (size_t i = 0; !r && written && i < view->schema->n_columns; i++)
+		if (is_rounded_decimal(&row[i], &written[i]))
 			return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
 					 "%s.%s stores doubles, and would round the decimal",
 					 view->name, view->columns[i].name);
@@ -567,6 +568,15 @@ static int json_keep(struct db *db, const struct driver_view *view,
 	return r;
 }
 
+/* The check needs such a ROW before an AFTER trigger changes it. ROW may be NULL. */
+static bool may_round_decimal(const struct driver_view *view, const struct value *row)
+{
+	for (size_t i = 0; view->is_adopted && row && i < view->schema->n_columns; i++)
+		if (row[i].kind == VALUE_DECIMAL)
+			return true;
+	return false;
+}
+
 /* For row_read(). NULL without memory. */
 static const char *returning_text(struct db *db, const struct driver_view *view)
 {
@@ -598,7 +608,8 @@ int rows_write(struct db *db, const struct driver_view *view, const struct table
 	       struct rows_outcome *outcome)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
-	const char *tail = outcome->wants_written ? returning_text(db, view) : "";
+	const bool returns = outcome->wants_written || may_round_decimal(view, after);
+	const char *tail = returns ? returning_text(db, view) : "";
 	int r = 0;
 
 	if (!tail)
@@ -632,8 +643,7 @@ int rows_write(struct db *db, const struct driver_view *view, const struct table
 			db->env.err, CELL_FAILED_PRECONDITION,
 			"a rule or trigger of table %s makes the write change %d rows, not 1",
 			view->name, sqlite3_changes(db->handle));
-	return view->is_adopted && after ? check_readable(db, view, after, &outcome->stored)
-					 : 0;
+	return view->is_adopted && after ? check_readable(db, view, after, outcome) : 0;
 }
 
 static int scan_prepare(struct db *db, const struct driver_scan *scan, const char *sql,

@@ -49,7 +49,7 @@ int rows_doubles(struct db *db, const struct driver_view *view, size_t i,
 /* The row that results from a write. */
 struct rows_outcome {
 	bool wants_written;    /* the caller sets it */
-	struct value *written; /* as the statement's own RETURNING gives it */
+	struct value *written; /* as the statement's own RETURNING gives it; or NULL */
 	struct value *stored;  /* behind all triggers; only of an adopted table */
 };
 

@@ -91,7 +91,7 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 		origin_place(&own, view, before, after);
 	origin_set(view->is_adopted ? &attempt->origin : &own);
 	r = rows_write(db_of(txn, view), view, txn->told, before, after, &row);
-	txn->stored = row.written ?: row.stored;
+	txn->stored = row.wants_written && row.written ? row.written : row.stored;
 	origin_set(NULL);
 	if (view->is_external && !before)
 		attempt->inserted = view;

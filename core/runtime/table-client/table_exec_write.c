@@ -316,12 +316,11 @@ static bool may_refer_to_later_row(const struct exec *exec)
 	return exec->traits.refers_to_itself && exec->action.kind == TABLE_WRITE_KIND_INSERT;
 }
 
-/* The traits of a table that Cell made in PostgreSQL do not tell of its children's triggers.
- */
+/* No trait tells of a new trigger of a child, or of any cascade of Cell's table. */
 static bool may_fire_cascade(const struct exec *exec)
 {
 	return exec->action.kind == TABLE_WRITE_KIND_DELETE && exec->traits.holds &&
-	       !exec->traits.is_adopted;
+	       (!exec->traits.is_adopted || exec->traits.cascades);
 }
 
 /* An engine that has not told the traits may have the table by the time of the commit. */

@@ -193,6 +193,12 @@ family_reset() {
 	[[ $output == *'a trigger would see a row of reply between two of its changes'* ]]
 	./shop d3 P2
 	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 1 ]
+
+	trigger cleared UPDATE reply 'new.tally IS NULL' "$(adds 100)"
+	rows_reset
+	sql 'UPDATE reply SET tally = 3'
+	./shop d3 x1
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 100 ]
 }
 
 # orphan_check: the line 2 is put under the tally 2
@@ -229,12 +235,16 @@ orphan_check() {
 	[[ $output == *'the writes to tally and line in another order'* ]]
 }
 
-# statement_check: the posts 1 and 2 go in one statement
+# statement_check: the posts 1 and 2 go in one statement, also for a trigger that is new
 statement_check() {
-	trigger followed DELETE reply true "$(adds '1 + 10 * (SELECT count(*) FROM post)')"
 	rows_reset
-	sql 'INSERT INTO post VALUES (2); INSERT INTO reply VALUES (2, 2); UPDATE tally SET n = 0'
-	./shop X1
+	cat >late.sql <<-SQL
+		CREATE FUNCTION late() RETURNS trigger LANGUAGE plpgsql AS
+			'BEGIN $(adds '1 + 10 * (SELECT count(*) FROM post)'); RETURN NULL; END';
+		CREATE TRIGGER late AFTER DELETE ON reply FOR EACH ROW EXECUTE FUNCTION late();
+		INSERT INTO post VALUES (1), (2); INSERT INTO reply VALUES (1, 1), (2, 2);
+	SQL
+	BETWEEN="$PG_BIN/psql -Xqf late.sql" ./shop X1
 	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 2 ]
 }
 
@@ -248,4 +258,41 @@ statement_check() {
 	engine_use postgres
 	external_build
 	statement_check
+}
+
+@test "PostgreSQL's BEFORE DELETE trigger sees a child that a later write deletes" {
+	engine_use postgres
+	counters_build
+	timing=BEFORE trigger total DELETE tally 'old.id = 3' "$(adds '(SELECT count(*) FROM line)')"
+	counts_are <<-TXT
+		2 d3 D3 P2
+		1 D3 d3 P2
+	TXT
+}
+
+@test "a row comes back behind the cascade of its adopted parent" {
+	engine_use sqlite
+	adopted_build tally
+	rows_reset
+	run ! ./shop d3 P3 x1 Y2
+	[[ $output == *'reply.post refers to the post with id 1'* ]]
+	./shop d3 P3 x1
+	[ "$(sql 'SELECT tally FROM line WHERE id = 3')" = 2 ]
+}
+
+@test "an external grandchild is written behind the deletion of another parent" {
+	engine_use sqlite
+	replies_to=line external_build
+	counters_build 's/db::table/&(external = true)/; s/ref("post"/ref("line"/'
+	rows_reset
+	./shop D3 Y2
+	[ "$(sql 'SELECT count(*) FROM reply')" = 2 ]
+}
+
+@test "an exec deletes from an external table behind a write to one of Cell's" {
+	engine_use postgres
+	sql 'CREATE TABLE post (id bigint PRIMARY KEY); CREATE TABLE reply (id bigint PRIMARY KEY, post bigint NOT NULL)'
+	counters_build '/ \(post\|reply\) {/s/db::table/&(external = true)/; /ref("post"/s/\[\[.*\]\]//'
+	counts_are <<<'1 i2 X1'
+	[ "$(sql 'SELECT count(*) FROM post')" = 0 ]
 }

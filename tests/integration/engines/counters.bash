@@ -35,7 +35,7 @@ external_build() {
 	local id='id bigint NOT NULL PRIMARY KEY' n='bigint NOT NULL'
 	local tables="CREATE TABLE tally ($id, n $n, other $n); CREATE TABLE post ($id);
 		CREATE TABLE line ($id, tally $n REFERENCES tally ON DELETE CASCADE, n $n);
-		CREATE TABLE reply ($id, post $n REFERENCES post ON DELETE CASCADE)"
+		CREATE TABLE reply ($id, post $n REFERENCES ${replies_to:-post} ON DELETE CASCADE)"
 	if [ "$database" = postgres ]; then
 		sql "$tables"
 	else

@@ -94,6 +94,7 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 	case 'P': return line_insert(call, &(struct line){ .id = id, .tally = 2 });
 	case 'D': return line_delete(call, id);
 	case 'x': return post_delete(call, id);
+	case 'Y': return reply_put(call, &(struct reply){ .id = id, .post = 1 });
 	case 'X': return posts_delete(call, id);
 	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "no step '%c'", verb);
 	}

@@ -109,6 +109,12 @@ returning_check() {
 	trigger priced UPDATE tally 'new.n > old.n' 'UPDATE tally SET other = other + 1.5 WHERE id = new.id'
 	./shop i2 r1
 	[ "$(sql 'SELECT sum(other) FROM tally')" = 3.0 ]
+
+	# The statement's own value is still refused if SQLite would round it.
+	sed -i 's/SET n = n + 1 WHERE id = .1")/SET n = n + 1, other = '"'0.1234567890123456789'"' WHERE id = $1")/; /UPDATE line/s/, other = [^ ]*//' shop.c
+	cellc $flags -o shop shop.c $libs
+	run ! ./shop e2
+	[[ $output == *'tally.other stores doubles, and would round the decimal'* ]]
 }
 
 @test "a running program names the new trigger that skips its row" {

@@ -13,7 +13,7 @@ struct net_row {
 	struct value *stored;             /* in the engine, at present */
 	struct value *after;              /* the writes so far */
 	const struct driver_write *write; /* its last one, or NULL */
-	const struct value *last;         /* AFTER, before it was deleted */
+	struct value *last;               /* AFTER, before it was deleted */
 	size_t turn; /* of WRITE, from 1. With has_followed: see turn_inherit() */
 	size_t base; /* the index of its last whole write, or else of its first write */
 	size_t n_steps_seen;        /* `n_steps` when it was read */
@@ -71,6 +71,7 @@ struct applying {
 	size_t last_adopted;    /* the same for an adopted table */
 	bool has_cascaded;      /* the engine has got a cascade that may fire triggers */
 
+	bool cascade_waits; /* a parent in one of Cell's tables is deleted, and not stored */
 	struct net_late *late; /* of net_adopted.c */
 
 	/* For net_triggers.c: */

@@ -215,6 +215,7 @@ static int settle(struct applying *a, size_t n_writes)
 	if (!r)
 		r = net_store_all(a, n_writes);
 	net_forget(a);
+	a->cascade_waits = false;
 	return r;
 }
 
@@ -379,9 +380,12 @@ static int write_make(struct applying *a, size_t index)
 		row->spans_trigger = false;
 	}
 	row->write = write;
+	row->has_followed = false;
 	row->turn = index + 1;
 	if (!values && !a->first_deletion)
 		a->first_deletion = row->turn;
+	if (!values && !write->view->is_adopted && !a->cascade_waits)
+		a->cascade_waits = net_is_referred(a->commit, write->view);
 	return net_change(a, row, values);
 }
 
@@ -475,8 +479,7 @@ static int write_adopted(struct applying *a, size_t index)
 
 	if (r == FOUND)
 		r = settle(a, index);
-	if (!r && !a->commit->is_trial && !driver_write_deletes(write) &&
-	    has_pending_cascade(a))
+	if (!r && !a->commit->is_trial && !driver_write_deletes(write) && a->cascade_waits)
 		r = net_late_note(a, write);
 	if (r)
 		return r;

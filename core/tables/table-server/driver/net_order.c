@@ -46,7 +46,21 @@ int net_followers_store(struct applying *a, struct net_row *row)
 	return r || !is_seen ? r : followers_store(a, row);
 }
 
-int net_store(struct applying *a, struct net_row *row)
+/* One cascade clears a reference of ROW, and another deletes it. Triggers see both. */
+static int clearing_store(struct applying *a, struct net_row *row)
+{
+	const struct net_step step = { .view = row->view,
+				       .before = row->before,
+				       .stored = row->stored,
+				       .after = row->last };
+
+	if (row->after || !row->stored || !row->is_cleared || !row->changes_twice)
+		return 0;
+	row->before = row->stored = row->last;
+	return a->engine->step(a->engine, &step);
+}
+
+static int step_store(struct applying *a, struct net_row *row)
 {
 	const struct net_step step = {
 		.view = row->view,
@@ -56,10 +70,7 @@ int net_store(struct applying *a, struct net_row *row)
 		.after = row->after,
 		.is_replaced = row->was_deleted && row->stored && row->after,
 	};
-	const int r = children_store(a, row);
 
-	if (r)
-		return r;
 	row->state = NET_STORED;
 	row->stored = row->after;
 	if (!step.stored && !step.after)
@@ -68,6 +79,11 @@ int net_store(struct applying *a, struct net_row *row)
 	a->has_cascaded |= a->engine->cascades_fire && !step.after &&
 			   net_is_referred(a->commit, row->view);
 	return a->engine->step(a->engine, &step) ?: net_check_memory(a);
+}
+
+int net_store(struct applying *a, struct net_row *row)
+{
+	return clearing_store(a, row) ?: children_store(a, row) ?: step_store(a, row);
 }
 
 /* The row that must give up the unique KEY before ROW is stored, or NULL. */
@@ -131,6 +147,14 @@ static int parents_push(struct applying *a, const struct link *link, void *userd
 	return r;
 }
 
+/* Whether the server's cascade takes CHILD with ROW, whose triggers may have to see it. */
+static bool goes_with_parent(const struct applying *a, const struct link *link,
+			     const struct net_row *row, const struct net_row *child)
+{
+	return a->engine->server_cascades && link->on_delete != TABLE_ON_DELETE_RESTRICT &&
+	       !row->after && !child->after && child->turn > row->turn;
+}
+
 /* Children leave before their parent gives up its value. */
 static int children_push(struct applying *a, const struct link *link, void *userdata)
 {
@@ -144,7 +168,8 @@ static int children_push(struct applying *a, const struct link *link, void *user
 	r = link_children(a, link, &row->stored[link->key->columns[0]], &search);
 	for (struct net_row *child; !r && (child = net_next(a, &search));)
 		if (net_matches(&search, child->stored) &&
-		    !net_matches(&search, child->after))
+		    !net_matches(&search, child->after) &&
+		    !goes_with_parent(a, link, row, child))
 			r = push(a, o, child);
 	return r;
 }

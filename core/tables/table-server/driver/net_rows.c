@@ -209,7 +209,7 @@ int net_check_memory(const struct applying *a)
 
 int net_change(struct applying *a, struct net_row *row, struct value *after)
 {
-	const struct value *known = row->after;
+	struct value *known = row->after;
 	int r = row->state == NET_STORED ? list_add(a, &a->changed, row) : 0;
 
 	if (!r && !after)
