@@ -3,7 +3,7 @@
 
 load "$CELL_TOP/tests/lib/http"
 
-KEYCLOAK=26.0.7
+KEYCLOAK=26.7.3
 
 setup_file() {
 	export judges=$CELL_BUILD/real/oidc no_proxy=127.0.0.1,localhost
