@@ -4,10 +4,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
-#include <cell/internal/table/external.h>
 #include <cell/internal/table/value_decimal.h>
 #include <cell/internal/table/write_flags.h>
-#include <ctype.h>
 
 /* Each comparison costs a round trip. A commit with more writes asks the catalog first. */
 #define COMPARED_MAX 8
@@ -94,6 +92,10 @@ struct search {
 	const char *relation;    /* a literal: reaching this table counts, too; may be NULL */
 };
 
+/* Making a text locks its table. OFFSET keeps the server from making all of them. */
+#define REACHED_SQL                                                                          \
+	"reached, LATERAL (SELECT code FROM texts WHERE id = reached.id OFFSET 0) AS own"
+
 /* A function in another language may do anything, except in some known modules. */
 #define SEARCH_FORMAT                                                                           \
 	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN "         \
@@ -105,10 +107,10 @@ struct search {
 	"SELECT oid, proname::text FROM pg_proc WHERE oid >= 16384 AND provolatile %s "         \
 	"UNION ALL SELECT oid, relname::text FROM pg_class WHERE %s AND oid >= 16384 "          \
 	"AND relkind IN ('r', 'p', 'v')) AS named (oid, name)), "                               \
-	"reached (id) AS ((%s) UNION SELECT names.id FROM reached JOIN texts USING (id), "      \
+	"reached (id) AS ((%s) UNION SELECT names.id FROM " REACHED_SQL ", "                    \
 	"regexp_matches(lower(code), '%s', 'g') AS m, names WHERE word = btrim(m[1], '\"')) "   \
-	"SELECT EXISTS (SELECT FROM texts WHERE id = ANY (ARRAY(TABLE reached)) "               \
-	"AND code ~* '\\m(execute|%s)\\M') "                                                    \
+	"SELECT EXISTS (SELECT FROM " REACHED_SQL " "                                           \
+	"WHERE code ~* '\\m(execute|%s)\\M') "                                                  \
 	"OR EXISTS (SELECT FROM reached WHERE id = %s::regclass)"
 
 /* The texts of a table are its triggers, defaults, rules, partitions and cascades. */
@@ -202,18 +204,35 @@ int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 	return search_run(s, view, &search, ret);
 }
 
-int adopted_reaches_name(struct driver_session *s, const struct driver_view *view,
-			 const char *before, const struct driver_view *table, bool *ret)
-{
-	char *words = cell_arena_printf(cell_arena(s->call), "%s%s", before,
-					external_table_name(table->schema->told));
+/* A pattern for the name of the relation $1. With $2, also for those that its cascade
+ * changes. */
+static const char names_sql[] =
+	"WITH RECURSIVE below (id) AS (SELECT $1::text::regclass::oid UNION SELECT conrelid "
+	"FROM pg_constraint JOIN below ON confrelid = id WHERE $2::bool "
+	"AND confdeltype IN ('c', 'n', 'd')) "
+	"SELECT string_agg(regexp_replace(relname, '\\W', '.', 'g'), '|') "
+	"FROM below JOIN pg_class ON oid = id";
 
+int adopted_reaches_name(struct driver_session *s, const struct driver_view *view,
+			 enum name_use use, const struct driver_view *table, bool *ret)
+{
+	/* _RETURN is in the text of a view. */
+	static const char *const before[] = {
+		[NAME_READ] = "(?<!update |new\\.|old\\.)",
+		[NAME_UPDATED] = "((update|into)\\s+(only\\s+)?(\\S+\\.)?\"?|_RETURN.*)",
+	};
+	const struct pg_value values[] = { pg_text_value(table->relation),
+					   pg_text_value(use == NAME_READ ? "t" : "f") };
+	const struct pg_result *result;
+	const char *words;
+	const int r = pg_do(s->call, s->connection, names_sql, values, 2, &result);
+
+	if (r)
+		return r;
+	words = cell_arena_printf(cell_arena(s->call), "%s(%s)", before[use],
+				  pg_text(result, 0, 0));
 	if (!words)
 		return cell_refuse(s->call, -ENOMEM, "a statement");
-	/* The name goes into a pattern, and that into a literal. */
-	for (char *at = words + strlen(before); *at; at++)
-		if (ispunct((unsigned char)*at) && *at != '_')
-			*at = '.';
 	return adopted_reaches(s, view, words, ret);
 }
 

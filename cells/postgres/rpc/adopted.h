@@ -35,13 +35,12 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
  */
 int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 		    const char *words, bool *ret);
-/* Patterns for what stands before the name of a table. _RETURN is in the text of a view. */
-#define NAME_READ    "(?<!update |new\\.|old\\.)"
-#define NAME_UPDATED "((update|into)\\s+(only\\s+)?(\\S+\\.)?\"?|_RETURN.*)"
 
-/* The same for code that has the name of TABLE behind BEFORE. */
+enum name_use { NAME_READ, NAME_UPDATED };
+
+/* The same for code with that USE of TABLE. A read of a table below it counts too. */
 int adopted_reaches_name(struct driver_session *s, const struct driver_view *view,
-			 const char *before, const struct driver_view *table, bool *ret);
+			 enum name_use use, const struct driver_view *table, bool *ret);
 /* The same for code or a cascade that may reach the table OTHER. */
 int adopted_reaches_table(struct driver_session *s, const struct driver_view *view,
 			  const struct driver_view *other, bool *ret);

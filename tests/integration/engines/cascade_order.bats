@@ -208,7 +208,7 @@ orphan_check() {
 	for steps in 'd2 P2' 'd2 P2 p1'; do
 		rows_reset
 		run ! ./shop $steps
-		[[ $output == *'line'*'refers to'* ]]
+		[[ $output == *'line with id 2'*'behind a deletion'* ]]
 		[ "$(sql 'SELECT count(*) FROM tally')" = 3 ]
 	done
 	./shop d2 P2 p2 d3
@@ -295,4 +295,45 @@ statement_check() {
 	counters_build '/ \(post\|reply\) {/s/db::table/&(external = true)/; /ref("post"/s/\[\[.*\]\]//'
 	counts_are <<<'1 i2 X1'
 	[ "$(sql 'SELECT count(*) FROM post')" = 0 ]
+}
+
+# below_build: the owner's lines and replies hang below Cell's tallies, and no struct says so
+below_build() {
+	engine_use postgres
+	counters_build 's/ line {/ early {/; s/ reply {/ soon {/; /db::exec(.UPDATE line/,+1d; /return \(lines\?\|reply\)_/d'
+	sql 'CREATE TABLE line (id bigint PRIMARY KEY, tally bigint NOT NULL REFERENCES tally ON DELETE CASCADE, n bigint NOT NULL);
+		CREATE TABLE reply (id bigint PRIMARY KEY, post bigint NOT NULL REFERENCES line ON DELETE CASCADE);
+		INSERT INTO tally VALUES (1, 0, 0), (2, 0, 0); INSERT INTO line VALUES (1, 1, 0); INSERT INTO reply VALUES (1, 1)'
+	counters_build '/ \(line\|reply\) {/s/db::table/&(external = true)/; s/\[\[db::ref.*\]\]//'
+}
+
+@test "no cascade of the owner takes a row that is written behind the deletion" {
+	below_build
+	run ! ./shop d1 Y2
+	[[ $output == *'reply with id 2'*'behind a deletion'* ]]
+	[ "$(sql 'SELECT count(*) FROM reply')" = 1 ]
+}
+
+@test "nor does a later write's trigger see the rows of that cascade" {
+	below_build
+	trigger followed DELETE line true 'PERFORM 1'
+	trigger seen INSERT post true "$(adds '1 + (SELECT count(*) FROM reply)')"
+	./shop d1 N1 i2
+	[ "$(sql 'SELECT n FROM tally')" = 2 ]
+}
+
+@test "the search through triggers waits for no lock on other tables" {
+	engine_use postgres
+	counters_build
+	trigger followed DELETE reply true "$(adds 100)"
+	trigger added INSERT line true "$(adds 1)"
+	sql 'CREATE TABLE far (n bigint DEFAULT abs(-1)); CREATE VIEW farther AS SELECT * FROM far'
+	rows_reset
+	"$PG_BIN/psql" -Xq -v ON_ERROR_STOP=1 <<-'SQL'
+		BEGIN;
+		LOCK far, farther;
+		\! ./shop x1 P2
+		COMMIT;
+	SQL
+	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 101 ]
 }

@@ -95,6 +95,7 @@ static int step_make(struct cell_call *call, char verb, int64_t id)
 	case 'D': return line_delete(call, id);
 	case 'x': return post_delete(call, id);
 	case 'Y': return reply_put(call, &(struct reply){ .id = id, .post = 1 });
+	case 'N': return post_insert(call, &(struct post){ .id = id });
 	case 'X': return posts_delete(call, id);
 	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "no step '%c'", verb);
 	}

@@ -170,9 +170,12 @@ int net_earlier_find(struct applying *a, size_t index, const struct driver_view 
 
 /* ---- net_adopted.c ---- */
 
-/* WRITE gives values to an adopted row while a cascade waits. Note its deleted ancestors. */
-int net_late_note(struct applying *a, const struct driver_write *write);
-/* Before the cascade: CELL_FAILED_PRECONDITION unless they have come back. */
+/* WRITE gives values to the adopted row with KEY, while a cascade waits. */
+int net_late_add(struct applying *a, const struct driver_write *write,
+		 const struct value *key);
+/* Call these before that cascade and behind it. CELL_FAILED_PRECONDITION if it took such a
+ * row. */
+int net_late_read(struct applying *a);
 int net_late_check(struct applying *a);
 
 /* ---- net_order.c ---- */

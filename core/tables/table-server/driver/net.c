@@ -211,9 +211,9 @@ static int settle(struct applying *a, size_t n_writes)
 	int r = 0;
 
 	if (!a->commit->is_trial)
-		r = net_late_check(a) ?: reference_cascade(a);
+		r = net_late_read(a) ?: reference_cascade(a);
 	if (!r)
-		r = net_store_all(a, n_writes);
+		r = net_store_all(a, n_writes) ?: net_late_check(a);
 	net_forget(a);
 	a->cascade_waits = false;
 	return r;
@@ -385,7 +385,8 @@ static int write_make(struct applying *a, size_t index)
 	if (!values && !a->first_deletion)
 		a->first_deletion = row->turn;
 	if (!values && !write->view->is_adopted && !a->cascade_waits)
-		a->cascade_waits = net_is_referred(a->commit, write->view);
+		a->cascade_waits =
+			apply_has_server(a) || net_is_referred(a->commit, write->view);
 	return net_change(a, row, values);
 }
 
@@ -472,6 +473,15 @@ static int proposed_try(struct applying *a, const struct driver_write *write)
 	return 0;
 }
 
+static int late_note(struct applying *a, const struct driver_write *write)
+{
+	struct value *key;
+
+	if (!a->cascade_waits || a->commit->is_trial || driver_write_deletes(write))
+		return 0;
+	return key_make(a, write, &key) ?: net_late_add(a, write, key);
+}
+
 static int write_adopted(struct applying *a, size_t index)
 {
 	struct driver_write *write = &a->commit->writes[index];
@@ -479,8 +489,8 @@ static int write_adopted(struct applying *a, size_t index)
 
 	if (r == FOUND)
 		r = settle(a, index);
-	if (!r && !a->commit->is_trial && !driver_write_deletes(write) && a->cascade_waits)
-		r = net_late_note(a, write);
+	if (!r)
+		r = late_note(a, write);
 	if (r)
 		return r;
 	a->last_adopted = index + 1;

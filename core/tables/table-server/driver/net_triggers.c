@@ -184,12 +184,13 @@ static int seer_find(struct applying *a, struct net_cascade *cascade)
 	cascade->knows_seer = true;
 	for (size_t turn = a->commit->in->n_writes; !r && turn > 1; turn--) {
 		const struct driver_write *write = &a->commit->writes[turn - 1];
-		const struct driver_view *below;
+		const struct driver_view *below = NULL;
 		bool names_parent = false;
 
-		r = write_names_below(a, write, cascade, &below);
-		if (!r && !below && apply_has_server(a))
+		if (apply_has_server(a))
 			r = write_names(a, write, cascade->view, &names_parent);
+		else
+			r = write_names_below(a, write, cascade, &below);
 		if (below || names_parent) {
 			cascade->last_seer = turn;
 			break;
@@ -214,7 +215,7 @@ static int cascade_find(struct applying *a, const struct driver_view *view,
 	bool may_be_stale = false;
 	int r = cascade_of(a, view, ret);
 
-	if (!r && (*ret)->n_below)
+	if (!r && ((*ret)->n_below || apply_has_server(a)))
 		r = net_may_be_stale(a, &may_be_stale);
 	if (!may_be_stale)
 		*ret = NULL;

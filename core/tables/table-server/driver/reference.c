@@ -100,9 +100,8 @@ int links_from(struct applying *a, const struct driver_view *view, link_fn *fn,
 	for (size_t i = 0; !r && i < told->n_references; i++) {
 		struct link link;
 
-		/* The engine keeps references to tables that the commit lacks. */
-		if ((apply_has_server(a) || view->is_external) &&
-		    !has_parent(a, view, &told->references[i]))
+		/* A server also keeps references to tables that the store lacks. */
+		if (apply_has_server(a) && !has_parent(a, view, &told->references[i]))
 			continue;
 		r = link_read(a, view, &told->references[i], &link) ?: fn(a, &link, userdata);
 	}

@@ -113,7 +113,8 @@ struct driver_txn {
 	/*
 	 * With has_triggers. Whether those with one of FIRINGS may see TABLE, also through
 	 * views and other triggers. If TABLE is NULL: whether there are such. A server
-	 * gets no NULL, and may leave out a table that they only update.
+	 * gets no NULL. It counts the tables below TABLE too, but not one that they only
+	 * update.
 	 */
 	int (*triggers_name)(struct driver_txn *txn, const struct driver_view *view,
 			     unsigned firings, const struct driver_view *table, bool *ret);
