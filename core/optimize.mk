@@ -94,7 +94,7 @@ SMALL_SOURCES += core/tables/table-server/driver/written.c
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,scan turn view) \
 	$(patsubst %,cells/postgres/%.c,rpc/scan rpc/skew rpc/trip sql/statement)
 # These make the text of a statement, or order the writes of a transaction, for a database.
-SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,net net_adopted net_rebase net_rows net_triggers returned) \
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,net net_late net_rebase net_rows net_triggers returned) \
 	$(patsubst %,cells/postgres/sql/%.c,batch sql)
 # Only changes of lists and nested values need these, and each waits for a database.
 SMALL_SOURCES += $(wildcard core/tables/table-server/merge/*.c) cells/mongo/document/merge.c

@@ -97,20 +97,22 @@ struct search {
 	"reached, LATERAL (SELECT code FROM texts WHERE id = reached.id OFFSET 0) AS own"
 
 /* A function in another language may do anything, except in some known modules. */
-#define SEARCH_FORMAT                                                                           \
-	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN "         \
-	"lanname IN ('plpgsql', 'sql') AND prosrc <> '' THEN " CODE_SQL                         \
-	" ELSE 'execute' END "                                                                  \
-	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "        \
-	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$' " \
-	"%s), names (id, word) AS (SELECT oid, unnest(ARRAY[oid::text, lower(name)]) FROM ("    \
-	"SELECT oid, proname::text FROM pg_proc WHERE oid >= 16384 AND provolatile %s "         \
-	"UNION ALL SELECT oid, relname::text FROM pg_class WHERE %s AND oid >= 16384 "          \
-	"AND relkind IN ('r', 'p', 'v')) AS named (oid, name)), "                               \
-	"reached (id) AS ((%s) UNION SELECT names.id FROM " REACHED_SQL ", "                    \
-	"regexp_matches(lower(code), '%s', 'g') AS m, names WHERE word = btrim(m[1], '\"')) "   \
-	"SELECT EXISTS (SELECT FROM " REACHED_SQL " "                                           \
-	"WHERE code ~* '\\m(execute|%s)\\M') "                                                  \
+#define SEARCH_FORMAT                                                                            \
+	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN "          \
+	"lanname IN ('plpgsql', 'sql') AND prosrc <> '' THEN " CODE_SQL                          \
+	" ELSE 'execute' END "                                                                   \
+	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "         \
+	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$' "  \
+	"%s), reached (id) AS ((%s) UNION SELECT named.oid FROM " REACHED_SQL ", "               \
+	"LATERAL (SELECT DISTINCT btrim(m[1], '\"') FROM regexp_matches(code, '%s', 'g') AS m) " \
+	"AS words (word), LATERAL (SELECT ARRAY[word, lower(word)]::name[], CASE WHEN "          \
+	"word ~ '^\\d{1,10}$' THEN least(word::bigint, 4294967295)::oid END OFFSET 0) "          \
+	"AS it (spellings, number), LATERAL (SELECT oid FROM pg_proc WHERE provolatile %s "      \
+	"AND (proname = ANY (spellings) OR oid = number) UNION ALL SELECT oid FROM pg_class "    \
+	"WHERE %s AND relkind IN ('r', 'p', 'v') AND (relname = ANY (spellings) "                \
+	"OR oid = number) OFFSET 0) AS named WHERE named.oid >= 16384) "                         \
+	"SELECT EXISTS (SELECT FROM " REACHED_SQL " "                                            \
+	"WHERE code ~* '\\m(execute|%s)\\M') "                                                   \
 	"OR EXISTS (SELECT FROM reached WHERE id = %s::regclass)"
 
 /* The texts of a table are its triggers, defaults, rules, partitions and cascades. */
@@ -122,10 +124,10 @@ static const char table_texts_sql[] =
 	"UNION ALL SELECT ev_class, regexp_replace(pg_get_ruledef(oid), $r$'[^']*'$r$, '', 'g') "
 	"FROM pg_rewrite WHERE ev_class >= 16384 "
 	"UNION ALL SELECT inhparent, inhrelid::text FROM pg_inherits "
-	"UNION ALL SELECT confrelid, conrelid || ' cascade' FROM pg_constraint "
-	"WHERE confdeltype IN ('c', 'n', 'd') "
-	"UNION ALL SELECT confrelid, conrelid || ' update' FROM pg_constraint JOIN pg_index "
-	"ON indexrelid = conindid WHERE confupdtype IN ('c', 'n', 'd') AND NOT indisprimary";
+	"UNION ALL SELECT tgrelid, tgconstrrelid || ' cascade' FROM pg_trigger "
+	"WHERE " ACTS_ON_DELETE_SQL " "
+	"UNION ALL SELECT tgrelid, tgconstrrelid || ' update' FROM pg_trigger JOIN pg_index "
+	"ON indexrelid = tgconstrindid WHERE " ACTS_ON_UPDATE_SQL " AND NOT indisprimary";
 
 static int search_run(struct driver_session *s, const struct driver_view *view,
 		      const struct search *search, bool *ret)
@@ -137,10 +139,10 @@ static int search_run(struct driver_session *s, const struct driver_view *view,
 
 	if (search->start)
 		text = cell_arena_printf(cell_arena(s->call), SEARCH_FORMAT,
-					 search->table_texts, search->volatility,
+					 search->table_texts, search->start, search->name,
+					 search->volatility,
 					 *search->table_texts ? "true" : "false",
-					 search->start, search->name, search->words,
-					 search->relation ?: "NULL");
+					 search->words, search->relation ?: "NULL");
 	if (!text)
 		return cell_refuse(s->call, -ENOMEM, "a statement");
 	r = pg_do(s->call, s->connection, text, &relation, 1, &result);
@@ -207,9 +209,9 @@ int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 /* A pattern for the name of the relation $1. With $2, also for those that its cascade
  * changes. */
 static const char names_sql[] =
-	"WITH RECURSIVE below (id) AS (SELECT $1::text::regclass::oid UNION SELECT conrelid "
-	"FROM pg_constraint JOIN below ON confrelid = id WHERE $2::bool "
-	"AND confdeltype IN ('c', 'n', 'd')) "
+	"WITH RECURSIVE below (id) AS (SELECT $1::text::regclass::oid UNION SELECT tgconstrrelid "
+	"FROM pg_trigger JOIN below ON tgrelid = id WHERE $2::bool "
+	"AND " ACTS_ON_DELETE_SQL ") "
 	"SELECT string_agg(regexp_replace(relname, '\\W', '.', 'g'), '|') "
 	"FROM below JOIN pg_class ON oid = id";
 

@@ -337,3 +337,15 @@ below_build() {
 	SQL
 	[ "$(sql 'SELECT n FROM tally WHERE id = 2')" = 101 ]
 }
+
+@test "no cascade with triggers takes a row of Cell's that is written behind the deletion" {
+	engine_use postgres
+	counters_build
+	trigger followed DELETE line true 'PERFORM 1'
+	rows_reset
+	run ! ./shop d2 P2
+	[[ $output == *'line with id 2'*'behind a deletion'* ]]
+	./shop d3 P2 I1
+	./shop P4 d2
+	[ "$(sql 'SELECT count(*) FROM line')" = 0 ]
+}

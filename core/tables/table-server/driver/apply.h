@@ -72,7 +72,7 @@ struct applying {
 	bool has_cascaded;      /* the engine has got a cascade that may fire triggers */
 
 	bool cascade_waits; /* a parent in one of Cell's tables is deleted, and not stored */
-	struct net_late *late; /* of net_adopted.c */
+	struct net_late *late; /* of net_late.c */
 
 	/* For net_triggers.c: */
 	struct net_naming *namings;
@@ -168,15 +168,16 @@ int net_adopted_children_check(struct applying *a, const struct net_row *row);
 /* *RET has unstored writes that triggers need before the adopted write INDEX; or is NULL. */
 int net_earlier_find(struct applying *a, size_t index, const struct driver_view **ret);
 
-/* ---- net_adopted.c ---- */
+/* ---- net_late.c ---- */
 
 /* WRITE gives values to the adopted row with KEY, while a cascade waits. */
 int net_late_add(struct applying *a, const struct driver_write *write,
 		 const struct value *key);
-/* Call these before that cascade and behind it. CELL_FAILED_PRECONDITION if it took such a
- * row. */
+/* Before that cascade. */
 int net_late_read(struct applying *a);
-int net_late_check(struct applying *a);
+/* Behind it: CELL_FAILED_PRECONDITION if it took such a row, or a changed one from FIRST on.
+ */
+int net_late_check(struct applying *a, size_t first);
 
 /* ---- net_order.c ---- */
 

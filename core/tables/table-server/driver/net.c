@@ -208,12 +208,13 @@ static int refuse_missing(struct applying *a, const struct driver_write *write)
 /* Store the effect of the first N_WRITES writes. */
 static int settle(struct applying *a, size_t n_writes)
 {
+	const size_t first = a->n_changed_stored;
 	int r = 0;
 
 	if (!a->commit->is_trial)
 		r = net_late_read(a) ?: reference_cascade(a);
 	if (!r)
-		r = net_store_all(a, n_writes) ?: net_late_check(a);
+		r = net_store_all(a, n_writes) ?: net_late_check(a, first);
 	net_forget(a);
 	a->cascade_waits = false;
 	return r;
