@@ -349,3 +349,12 @@ below_build() {
 	./shop P4 d2
 	[ "$(sql 'SELECT count(*) FROM line')" = 0 ]
 }
+
+@test "a child that is put back below a deleted adopted parent is no orphan" {
+	engine_use sqlite
+	adopted_build tally
+	rows_reset
+	run ! ./shop d2 P1
+	[[ $output == *'line.tally refers to the tally with id 2'* ]]
+	./shop d2 p2 P1
+}

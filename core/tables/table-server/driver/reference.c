@@ -544,6 +544,9 @@ static int child_check(struct applying *a, const struct link *link, void *userda
 {
 	const struct net_row *row = userdata;
 
+	/* The cascade of an adopted parent comes at once, and a later write may undo it. */
+	if (row->was_deleted || row->is_cleared)
+		return change_check(a, link, link->column, row->after, NULL);
 	return change_check(a, link, link->column, row->after, row->before);
 }
 
