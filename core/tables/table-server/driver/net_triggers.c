@@ -27,8 +27,8 @@ struct net_cascade {
 	const struct driver_view *view;
 	struct below *below;
 	size_t n_below;
-	bool knows_seer;
-	size_t last_seer; /* the turn of the last write whose triggers may see it, or 0 */
+	bool knows_reader;
+	size_t last_reader; /* the turn of the last write whose triggers may see it, or 0 */
 };
 
 static int names(struct applying *a, const struct driver_view *view, unsigned firings,
@@ -177,11 +177,11 @@ static int trial_check(struct applying *a, struct net_row *row)
 /* ---- the triggers of later writes ---- */
 
 /* A server deletes the parent only with its children, so a trigger may see either. */
-static int seer_find(struct applying *a, struct net_cascade *cascade)
+static int reader_find(struct applying *a, struct net_cascade *cascade)
 {
 	int r = 0;
 
-	cascade->knows_seer = true;
+	cascade->knows_reader = true;
 	for (size_t turn = a->commit->in->n_writes; !r && turn > 1; turn--) {
 		const struct driver_write *write = &a->commit->writes[turn - 1];
 		const struct driver_view *below = NULL;
@@ -192,7 +192,7 @@ static int seer_find(struct applying *a, struct net_cascade *cascade)
 		else
 			r = write_names_below(a, write, cascade, &below);
 		if (below || names_parent) {
-			cascade->last_seer = turn;
+			cascade->last_reader = turn;
 			break;
 		}
 	}
@@ -230,9 +230,9 @@ int net_cascade_is_seen(struct applying *a, struct net_row *row, bool *ret)
 	*ret = false;
 	if (r || !cascade)
 		return r;
-	if (!cascade->knows_seer)
-		r = seer_find(a, cascade);
-	*ret = !r && cascade->last_seer > row->turn;
+	if (!cascade->knows_reader)
+		r = reader_find(a, cascade);
+	*ret = !r && cascade->last_reader > row->turn;
 	if (!*ret)
 		return r;
 	if (row->followers)
