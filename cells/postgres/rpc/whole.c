@@ -228,9 +228,9 @@ static int split_check(const struct whole *whole, unsigned events)
 	if (r || !may_read)
 		return r;
 	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-			   "a trigger of %s would not see the later rows of this "
+			   "%s trigger of %s would not see the later rows of this "
 			   "exec: " EXEC_ADVICE,
-			   view->name);
+			   whole->cascades ? "a" : "an AFTER", view->name);
 }
 
 /* Whether the query TEXT gives a row for the relation of VIEW. */
