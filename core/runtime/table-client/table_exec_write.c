@@ -334,16 +334,19 @@ static bool may_be_adopted(const struct exec *exec)
 /* Tell the engine what the write assumes of its table. */
 static void traits_put(const struct exec *exec, struct strbuf *out)
 {
+	/* A trigger or a cascade may change what RETURNING names. */
+	const size_t n_returned = exec->traits.changes_others ? exec->n_returned : 0;
+
 	if (exec_has_own_triggers(exec))
 		flag_put(out, WRITE_FLAG_TRIGGERED, 0);
 	if (traits_have_triggers(&exec->traits) || may_refer_to_later_row(exec) ||
-	    may_fire_cascade(exec))
+	    may_fire_cascade(exec) || n_returned)
 		flag_put(out, WRITE_FLAG_ROW, (uint32_t)exec->n_rows + 1);
 	if (!traits_have_triggers(&exec->traits) && exec->traits.now_us)
 		flag_put(out, WRITE_FLAG_PLAIN, 0);
 	if (exec->is_by_place && may_be_adopted(exec))
 		flag_put(out, WRITE_FLAG_BY_PLACE, 0);
-	for (size_t i = 0; traits_have_triggers(&exec->traits) && i < exec->n_returned; i++) {
+	for (size_t i = 0; i < n_returned; i++) {
 		const uint32_t number = RESULT_NUMBER(exec->returned[i]);
 
 		flag_put(out, number ? WRITE_FLAG_RETURNED : WRITE_FLAG_RETURNS_OTHER,

@@ -33,7 +33,7 @@ to_external='s/db::table/&(external = true)/; s/\[\[db::ref.*\]\]//'
 # The same program, on tables of another owner.
 external_build() {
 	local id='id bigint NOT NULL PRIMARY KEY' n='bigint NOT NULL'
-	local tables="CREATE TABLE tally ($id, n $n, other $n); CREATE TABLE post ($id);
+	local tables="CREATE TABLE tally ($id, n $n, other $n${extra:-}); CREATE TABLE post ($id);
 		CREATE TABLE line ($id, tally $n REFERENCES tally ON DELETE CASCADE, n $n);
 		CREATE TABLE reply ($id, post $n REFERENCES ${replies_to:-post} ON DELETE CASCADE)"
 	if [ "$database" = postgres ]; then

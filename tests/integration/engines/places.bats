@@ -186,7 +186,7 @@ returning() {
 	[ "$(./shop)" = 7 ]
 	plain 'CREATE TRIGGER bump AFTER UPDATE OF n ON kid FOR EACH ROW EXECUTE FUNCTION bump()'
 	run ! ./shop
-	[[ $output == *'a trigger changes kid.par behind the statement'* ]]
+	[[ $output == *'changes kid.par behind the statement'* ]]
 	run ! returning exec "$update (SELECT max(n) FROM par)"
 	[[ $output == *'RETURNING reads par'* ]]
 	[ "$(plain 'SELECT n FROM par')" = 7 ]

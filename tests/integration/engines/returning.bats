@@ -8,7 +8,7 @@ load counters
 refused() {
 	rows_reset
 	run ! ./shop "$@"
-	[[ $output == *'a trigger changes tally.n behind the statement, and RETURNING'* ]]
+	[[ $output == *'changes tally.n behind the statement, and RETURNING'* ]]
 	[ "$(sql 'SELECT sum(n) FROM tally WHERE id > 1')" = 0 ]
 }
 
@@ -124,4 +124,24 @@ returning_check() {
 	echo "CREATE TRIGGER lazy BEFORE UPDATE ON tally BEGIN SELECT raise(ignore); END;" >lazy.sql
 	BETWEEN="sqlite3 $(cell sqlite path shop) <lazy.sql" run ! ./shop r2
 	[[ $output == *'a rule or trigger of table tally makes the write change 0 rows'* ]]
+}
+
+# self_check: `other` follows the `n` of its own row, and no trigger exists
+self_check() {
+	extra=', UNIQUE (n), FOREIGN KEY (other) REFERENCES tally (n) ON UPDATE CASCADE' external_build
+	counters_build "$to_external; /id = .1 RETURNING/s/RETURNING n/RETURNING other AS n/"
+	sql 'INSERT INTO tally VALUES (1, 5, 5), (2, 9, 5)'
+	[ "$(./shop r2 r2 | xargs)" = '5 5' ]
+	run ! ./shop r1
+	[[ $output == *'changes tally.other behind the statement'* ]]
+}
+
+@test "RETURNING does not show the work of PostgreSQL's ON UPDATE CASCADE" {
+	engine_use postgres
+	self_check
+}
+
+@test "nor that of SQLite's" {
+	engine_use sqlite
+	self_check
 }

@@ -46,7 +46,7 @@ static int write_check(struct driver_txn *txn, size_t index)
 		/* After a broken rule, the query would try again without these writes. */
 		return cell_fail(
 			commit->env.err, CELL_UNIMPLEMENTED,
-			"a trigger changes %s.%s behind the statement, and RETURNING "
+			"a trigger or a cascade changes %s.%s behind the statement, and RETURNING "
 			"must not show that: leave the column out, and get the row "
 			"afterwards",
 			view->name, column->name);

@@ -63,7 +63,7 @@
 #define WRITE_FLAG_LOST_NULL 0x1fffffddu
 /* There too, with the number 0: the table's view has `is_partial`. */
 #define WRITE_FLAG_PARTIAL 0x1fffffdcu
-/* Its exec's RETURNING names the column, and its table has triggers. */
+/* Its exec's RETURNING names the column, and the write may change other rows. */
 #define WRITE_FLAG_RETURNED 0x1fffffdbu
 /* With the number 0: that RETURNING may also name a column that the struct lacks. */
 #define WRITE_FLAG_RETURNS_OTHER 0x1fffffdau
