@@ -1,4 +1,4 @@
-/* What the texts of the owner's triggers tell. Each doubt counts as a yes. */
+/* The texts of the owner's triggers tell what they may do. Each doubt counts as a yes. */
 #pragma once
 
 #include "../file/sandbox.h"

@@ -1,4 +1,4 @@
-# What the stories around counters.c share.
+# The stories around counters.c share these helpers.
 # shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
 
 load "$CELL_TOP/tests/lib/engine"

@@ -21,7 +21,7 @@ struct below {
 	unsigned firings;
 };
 
-/* What the deletion of a row of VIEW means for triggers. */
+/* The deletion of a row of VIEW changes the tables BELOW. */
 struct net_cascade {
 	struct net_cascade *next;
 	const struct driver_view *view;
