@@ -283,13 +283,13 @@ later_row_check() {
 @test "an exec fails if a trigger changes one of its later rows, in Cell's SQLite table" {
 	engine_use sqlite
 	counters_build
-	later_row_check 'a trigger changes line with id 3 before the exec writes it'
+	later_row_check 'changes line with id 3 before the exec writes it'
 }
 
 @test "the same holds in an owner's SQLite table" {
 	engine_use sqlite
 	external_build
-	later_row_check 'a trigger changes line with id 3 before the exec writes it'
+	later_row_check 'changes line with id 3 before the exec writes it'
 }
 
 @test "the same holds for a BEFORE trigger of PostgreSQL" {

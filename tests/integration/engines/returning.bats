@@ -145,3 +145,12 @@ self_check() {
 	engine_use sqlite
 	self_check
 }
+
+@test "on SQLite, the refusal names a cascade that changes a later row" {
+	engine_use sqlite
+	extra=', UNIQUE (n), FOREIGN KEY (other) REFERENCES tally (n) ON UPDATE CASCADE' external_build
+	sql 'INSERT INTO tally VALUES (1, 5, 5), (2, 9, 5)'
+	run ! ./shop R1
+	[[ $output == *'a trigger or a cascade changes tally with id 2 before the exec writes it'* ]]
+	[ "$(sql 'SELECT sum(n), sum(other) FROM tally')" = '14|10' ]
+}

@@ -146,8 +146,7 @@ int net_may_be_stale(struct applying *a, bool *ret);
  * anew. CELL_FAILED_PRECONDITION if their order against the trigger is lost.
  */
 int net_rebase(struct applying *a, struct net_row *row);
-/* An exec has computed WRITE, and then the trigger of one of its earlier rows has changed it.
- */
+/* An exec has computed WRITE, and then an earlier row's trigger or cascade has changed it. */
 int net_refuse_overtaken(const struct applying *a, const struct driver_write *write);
 /* Whether the rows A and B of VIEW have the same values. Either may be NULL. */
 bool net_rows_are_same(const struct driver_view *view, const struct value *a,

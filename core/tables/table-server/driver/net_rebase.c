@@ -133,8 +133,8 @@ int net_refuse_overtaken(const struct applying *a, const struct driver_write *wr
 {
 	return cell_fail(
 		a->env->err, CELL_FAILED_PRECONDITION,
-		"a trigger changes %s with %s before the exec writes it: get and update "
-		"each row in a transaction",
+		"a trigger or a cascade changes %s with %s before the exec writes it: get "
+		"and update each row in a transaction",
 		write->view->name, driver_write_print(a->commit, write));
 }
 
