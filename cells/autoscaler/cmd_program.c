@@ -121,6 +121,37 @@ int program_read_sections(struct command *command, const char *path, struct prog
 	return r;
 }
 
+/* Each check of a deploy asks, and a bundle never changes. So a command reads it only once.
+ */
+static int sections_get(struct command *command, const char *path, struct program *program)
+{
+	static struct known {
+		struct known *next;
+		const char *path;
+		struct program program;
+	} *all;
+	struct known *it;
+	int err;
+
+	for (it = all; it; it = it->next) {
+		if (strcmp(it->path, path) == 0) {
+			*program = it->program;
+			return 0;
+		}
+	}
+	err = program_read_sections(command, path, program);
+	if (err)
+		return err;
+	it = command_alloc(command, sizeof *it);
+	*it = (struct known){
+		.next = all,
+		.path = command_text(command, "%s", path),
+		.program = *program,
+	};
+	all = it;
+	return 0;
+}
+
 /* Whether MANIFEST may call the shipped CELL on CHANNEL, and no user's cell has that name. */
 static bool uses_shipped(struct cell_call *call, const struct cell_manifest *manifest,
 			 const struct facts *cell, unsigned channel)
@@ -158,34 +189,39 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	const char **none = command_alloc(command, sizeof *none);
 	struct program program = { .attributes = none, .tables = none, .declared = none };
-	int err = core_status(command_call(command), &program.node);
+	const char *path = bundle->manifest;
+	struct core_node_status node;
+	int err = core_status(command_call(command), &node);
 
 	if (err)
 		return err;
-	program.manifest = bundle->manifest;
 	/* Only `cell app check` reads a program outside the registry. */
-	if (*bundle->manifest != '/')
-		program.manifest =
-			command_text(command, "%s/%s", program.node.statedir, bundle->manifest);
+	if (*path != '/')
+		path = command_text(command, "%s/%s", node.statedir, path);
 	err = cell_manifest_parse(&manifest, bundle->manifest_text,
-				  strlen(bundle->manifest_text), program.manifest,
-				  &command->error);
+				  strlen(bundle->manifest_text), path, &command->error);
 	if (err)
 		return err;
+	if (!cell_manifest_is_hosted(manifest)) {
+		err = sections_get(command, manifest->program, &program);
+		if (err)
+			return err;
+	}
+	program.node = node;
+	program.manifest = path;
 	program.ready_timeout_ms = manifest->ready_timeout_ns / 1000000;
 	program.may_open_sealed = uses_shipped(command_call(command), manifest,
 					       facts_shipped("security"), CELL_CHANNEL_APP);
-	program.may_keep_keys = cell_manifest_is_hosted(manifest);
-	program.hides_statements = cell_manifest_is_hosted(manifest);
-	if (!cell_manifest_is_hosted(manifest)) {
+	if (cell_manifest_is_hosted(manifest)) {
+		program.may_keep_keys = true;
+		program.hides_statements = true;
+		if (declares_tables(command, manifest))
+			hosted_tables_read(command, &program);
+	} else {
 		program.may_have_tables = declares_tables(command, manifest);
-		err = program_read_sections(command, manifest->program, &program);
-	} else if (declares_tables(command, manifest)) {
-		hosted_tables_read(command, &program);
 	}
-	if (!err)
-		*ret_program = program;
-	return err;
+	*ret_program = program;
+	return 0;
 }
 
 /* ---- the schema ---- */
