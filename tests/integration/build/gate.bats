@@ -112,6 +112,40 @@ ran() { xargs <../ran; }
 	[[ ${lines[-1]} == *' 1 failed, 0 not run' ]]
 }
 
+# bare_check: check-deb takes the place of c. It and b wait for each other.
+# With $BROKEN, check-deb then fails. With $STOPPED, it waits on, and b sends Ctrl-C.
+bare_check() {
+	sed -i '1s/ a b c/ a b check-deb/; s/^test a b c:/test a:/' Makefile
+	cat >>Makefile <<-'END'
+		MEET := timeout 20 sh -c
+		b: ; @$(MEET) 'echo >../meeting' && { [ -z "$$STOPPED" ] || kill -INT 0; }
+		check-deb: ; @$(MEET) 'cat ../meeting' && sleep $${STOPPED:+2}0 && [ -z "$$BROKEN" ]
+	END
+	mkfifo ../meeting
+	commit
+}
+
+@test "a check in a bare Debian runs beside the others, and its failure counts" {
+	small_tree
+	bare_check
+	BROKEN=check-deb run -1 .ci/run --all
+	grep -q '^ci: make check-deb: ' <<<"$output"
+	[ "$(grep FAILED <<<"$output")" = 'ci: FAILED: make check-deb' ]
+	run -1 .ci/run --status
+	grep -qx 'passed make b' <<<"$output"
+	grep -qx 'failed make check-deb' <<<"$output"
+}
+
+@test "Ctrl-C ends both checks, and neither has a result" {
+	small_tree
+	bare_check
+	STOPPED=b run ! setsid -w .ci/run --all
+	run -1 .ci/run --status
+	grep -qx 'passed make a' <<<"$output"
+	grep -qx 'not-run make b' <<<"$output"
+	grep -qx 'not-run make check-deb' <<<"$output"
+}
+
 @test "kept results count neither for the gate nor for another tree" {
 	small_tree
 	.ci/run --all
