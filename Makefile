@@ -277,15 +277,16 @@ $(DEPENDENCY_FILES): ;
 	run-shop stop-shop check-reproducible html dist install uninstall FORCE
 # A cell's folder share/ becomes share/cell/NAME.
 SHARED_FOLDERS := $(patsubst cells/%/share,$(O)/share/cell/%,$(wildcard cells/*/share))
-all: $(LIBRARIES) $(filter-out $(LEFT_OUT_PROGRAMS),$(PROGRAMS)) $(O)/include/cell \
-	$(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS)
+SOURCE_LINKS := $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS)
+all: $(LIBRARIES) $(filter-out $(LEFT_OUT_PROGRAMS),$(PROGRAMS)) $(SOURCE_LINKS)
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
 $(O)/include/cell: | core/include/cell
 $(O)/share/cell/proto: | proto
 $(O)/share/cell/clients: | clients/
 $(SHARED_FOLDERS): $(O)/share/cell/%: | cells/%/share
-$(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients $(SHARED_FOLDERS):
+# In a copy of a built tree, these links still lead to the first tree.
+$(SOURCE_LINKS): $(if $(filter-out $(CURDIR)/%,$(realpath $(SOURCE_LINKS))),FORCE)
 	@mkdir -p $(@D)
 	@ln -sfn $(CURDIR)/$(firstword $|) $@
 $(O)/share/cell/cell.mk: core/compiler/cellc/cell.mk

@@ -58,6 +58,12 @@ advises() {
 	E
 }
 
+@test "the copy compiles programs with its own headers and templates" {
+	hidden "${make[@]}"
+	[ "$(realpath "$build/include/cell")" = "$(realpath core/include/cell)" ]
+	[ "$(realpath "$build/share/cell/clients")" = "$(realpath clients)" ]
+}
+
 @test "a goal that requires such a cell fails" {
 	for goal in everything nats check-layers; do
 		run -2 hidden "${make[@]}" "$goal"
