@@ -25,6 +25,12 @@ clock_start() {
 	clock_pid=$!
 }
 
+# clock_start_at DATE: the same at the usual speed, for a file of tests/formats that would expire
+clock_start_at() {
+	clock_start
+	test_clock date "$(date -ud "$1" +%s)"
+}
+
 # clock_set HOURS [CELL...]: shift the wall clock of the current node, such as by +8h.
 # With CELL, only those cells get it. Use one of the two forms for a node.
 clock_set() {

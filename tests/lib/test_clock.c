@@ -4,8 +4,8 @@
  *	test_clock init SPEED           create the file `state` in the folder $TEST_CLOCK
  *	test_clock run                  move the clocks ahead, until the parent ends
  *	test_clock skip SECONDS         move them ahead at once, also on a busy machine
- *	test_clock shift HOURS [CELL]   the wall clock of the node $CELL_RUNDIR, or of its
- *cell
+ *	test_clock date SECONDS         set all wall clocks to that Unix time
+ *	test_clock shift HOURS [CELL]   shift that of the node $CELL_RUNDIR, or of CELL
  */
 #include "clock/state.h"
 
@@ -93,10 +93,12 @@ int main(int argc, char **argv)
 		run(state_open());
 	else if (argc == 3 && strcmp(argv[1], "skip") == 0)
 		state_open()->gained_ns += atoi(argv[2]) * INT64_C(1000000000);
+	else if (argc == 3 && strcmp(argv[1], "date") == 0)
+		state_open()->date_ns = (atoll(argv[2]) - time(NULL)) * INT64_C(1000000000);
 	else if (argc >= 3 && strcmp(argv[1], "shift") == 0)
 		shift(state_open(), atoi(argv[2]), argv[3] ?: "");
 	else
-		errx(2,
-		     "usage: test_clock init SPEED | run | skip SECONDS | shift HOURS [CELL]");
+		errx(2, "usage: test_clock init SPEED | run | skip SECONDS | date SECONDS | "
+			"shift HOURS [CELL]");
 	return 0;
 }

@@ -91,7 +91,7 @@ static int64_t ahead_ns(clockid_t clock)
 	state_map();
 	switch (clock) {
 	case CLOCK_REALTIME:
-	case CLOCK_REALTIME_COARSE: return state->gained_ns + shift_ns();
+	case CLOCK_REALTIME_COARSE: return state->gained_ns + state->date_ns + shift_ns();
 	case CLOCK_MONOTONIC:
 	case CLOCK_MONOTONIC_COARSE:
 	case CLOCK_MONOTONIC_RAW:

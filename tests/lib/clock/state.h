@@ -11,6 +11,7 @@
 struct clock_state {
 	_Atomic int64_t speed;     /* the clocks never run faster than this; 0 means 1 */
 	_Atomic int64_t gained_ns; /* all clocks are so far ahead of the machine's */
+	_Atomic int64_t date_ns;   /* added to all wall clocks */
 	struct clock_shift {
 		_Atomic uint64_t key; /* 0 ends the list */
 		_Atomic int64_t ns;   /* added to the wall clock */
