@@ -290,6 +290,9 @@ static int item_count(struct stream *self, struct cell_call *call, const char *t
 		return groups_list(self, call, text, out);
 	if (r < 0 || !item.topic)
 		return r;
+	r = move_await(self, call, item.topic);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r, "counting the %s", text);
 	amount.is_shared = topic_log(self, item.topic) != &self->local.log;
 	r = topic_count(self, call, item.topic, &amount.stored, &(uint64_t){ 0 });
 	if (r == 0)

@@ -258,12 +258,8 @@ static int move_report(struct stream *self, struct cell_call *call, const char *
 		       struct stream_move *out)
 {
 	struct topic *topic = topic_named(self, name);
-	int r = 0;
+	const int r = move_await(self, call, topic);
 
-	cell_idle_begin(call);
-	if (topic_is_in_raft(self, topic))
-		r = move_await(topic, call);
-	cell_idle_end(call);
 	*out = (struct stream_move){ .node = self->node,
 				     .messages = topic->move.n_messages,
 				     .dead = topic->move.n_dead };

@@ -239,9 +239,10 @@ void move_start(struct stream *self, struct cell_call *call, struct topic *topic
 		(void)no_memory(&move->trouble, "its move; run: cell retire stream");
 }
 
-int move_await(struct topic *topic, struct cell_call *call)
+/* ---- reading ---- */
+
+static int end_await(struct move *move, struct cell_call *call)
 {
-	struct move *move = &topic->move;
 	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
 	int r = 0;
 
@@ -255,6 +256,44 @@ int move_await(struct topic *topic, struct cell_call *call)
 		r = condition_wait_ms(&move->changed, call, until_ms - now_ms);
 	}
 	return r;
+}
+
+int move_await(struct stream *self, struct cell_call *call, struct topic *topic)
+{
+	int r;
+
+	if (!topic_is_in_raft(self, topic))
+		return 0;
+	move_start(self, call, topic);
+	cell_idle_begin(call);
+	r = end_await(&topic->move, call);
+	cell_idle_end(call);
+	return r;
+}
+
+int move_check_read(struct stream *self, struct cell_call *call, const struct topic *topic,
+		    const struct log *log)
+{
+	if (topic_log(self, topic) == log)
+		return 0;
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "topic %s has moved to the consensus cluster meanwhile; try again",
+			   topic->present_name);
+}
+
+int move_count_left(struct stream *self, struct cell_call *call, const struct topic *topic,
+		    uint64_t *ret_count)
+{
+	struct log_bounds bounds = { 0 };
+
+	if (topic_is_in_raft(self, topic) && !topic->move.is_done) {
+		const int r = store_bounds(&self->local.store, call, topic->name, &bounds);
+
+		if (r < 0)
+			return r;
+	}
+	*ret_count = bounds.end - bounds.first;
+	return 0;
 }
 
 /* ---- publishing ---- */

@@ -25,8 +25,17 @@ struct move {
 
 /* Begin, unless TOPIC is not in raft, or its move runs or is done. Never waits. */
 void move_start(struct stream *self, struct cell_call *call, struct topic *topic);
-/* Wait for the end. CELL_UNAVAILABLE: it has failed for a while, and goes on trying. */
-int move_await(struct topic *topic, struct cell_call *call);
+/*
+ * Wait until the log of any TOPIC has all messages of this node. CELL_UNAVAILABLE: their move
+ * has failed for a while, and goes on trying.
+ */
+int move_await(struct stream *self, struct cell_call *call, struct topic *topic);
+/* After a read of LOG. CELL_UNAVAILABLE if TOPIC has begun to leave it meanwhile. */
+int move_check_read(struct stream *self, struct cell_call *call, const struct topic *topic,
+		    const struct log *log);
+/* How many messages of any TOPIC have yet to move. Never waits. */
+int move_count_left(struct stream *self, struct cell_call *call, const struct topic *topic,
+		    uint64_t *ret_count);
 
 /*
  * Append to the log of any TOPIC, as in log.h. No record overtakes one that has yet to

@@ -204,6 +204,9 @@ int topic_count(struct stream *self, struct cell_call *call, struct topic *topic
 	uint64_t messages = 0, end = 0;
 	int r = topic_refresh(self, call, topic);
 
+	/* In this order, a moving message may count twice, but is never missed. */
+	if (r == 0)
+		r = move_count_left(self, call, topic, &messages);
 	for (uint32_t i = 0; r == 0 && i < topic->partitions; i++) {
 		struct log_bounds bounds = { 0 };
 		uint64_t n = 0;

@@ -24,7 +24,7 @@
 
 #define TAIL_RECORDS 256
 #define TAIL_BYTES   ((size_t)1 << 20)
-#define TAIL_POLL_MS 200 /* only for a topic with several partitions */
+#define TAIL_POLL_MS 200 /* for a topic that has several partitions, or may move */
 
 /* ---- who calls ---- */
 
@@ -76,6 +76,15 @@ static int owned_group(struct stream *self, struct cell_call *call, const char *
 	return cell_refuse(call, CELL_NOT_FOUND,
 			   "topic %s has no group '%.64s'; see: cell stream lag", topic,
 			   name);
+}
+
+/* The same, once the group's log has all its messages and dead letters. */
+static int owned_group_await(struct stream *self, struct cell_call *call, const char *topic,
+			     const char *name, struct group **ret_group)
+{
+	const int r = owned_group(self, call, topic, name, ret_group);
+
+	return r ?: move_await(self, call, (*ret_group)->topic);
 }
 
 /* ---- publishing ---- */
@@ -343,7 +352,8 @@ static int letters_send(struct stream *self, struct cell_call *call,
 	r = dead_bounds(group, call, &left);
 	if (r < 0)
 		return r;
-	return tail_send(log, call, tail_range(group->dead_topic), &left, false, out);
+	r = tail_send(log, call, tail_range(group->dead_topic), &left, false, out);
+	return r ?: move_check_read(self, call, topic, log);
 }
 
 static int messages_send(struct stream *self, struct cell_call *call,
@@ -368,15 +378,16 @@ static int messages_send(struct stream *self, struct cell_call *call,
 			it->first = it->end - in->last;
 		r = tail_send(log, call, range, it, false, out);
 	}
-	range.waits = n == 1;
+	range.waits = n == 1 && log != &self->local.log;
 	range.partitions = n;
 	while (r == 0 && in->follows) {
 		for (range.partition = 0; r == 0 && range.partition < n; range.partition++)
 			r = tail_send(log, call, range, &left[range.partition], true, out);
 		if (r == 0)
-			r = cell_sleep_ms(call, TAIL_POLL_MS);
+			r = move_check_read(self, call, topic, log)
+				    ?: cell_sleep_ms(call, TAIL_POLL_MS);
 	}
-	return r;
+	return r ?: move_check_read(self, call, topic, log);
 }
 
 static int tail(struct cell_call *call, void *self, const struct stream_tailing *in,
@@ -390,7 +401,7 @@ static int tail(struct cell_call *call, void *self, const struct stream_tailing 
 	r = rpc_topic(self, call, in->topic, &topic);
 	if (r < 0)
 		return r;
-	r = topic_refresh(self, call, topic);
+	r = move_await(self, call, topic) ?: topic_refresh(self, call, topic);
 	if (r < 0)
 		return r;
 	cell_idle_begin(call);
@@ -409,7 +420,7 @@ static int seek(struct cell_call *call, void *self, const struct stream_seeking 
 	if (in->to < STREAM_SEEKING_TO_HERE || in->to > STREAM_SEEKING_TO_TIME)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "to: %d is not known",
 				   (int)in->to);
-	return owned_group(self, call, in->topic, in->group, &group)
+	return owned_group_await(self, call, in->topic, in->group, &group)
 		       ?: group_seek(group, call, in);
 }
 
@@ -418,7 +429,7 @@ static int redrive(struct cell_call *call, void *self, const struct stream_redri
 {
 	struct group *group;
 
-	return owned_group(self, call, in->topic, in->group, &group)
+	return owned_group_await(self, call, in->topic, in->group, &group)
 		       ?: dead_redrive(group, call, in, out);
 }
 

@@ -82,7 +82,7 @@ static int letters_search(struct search *it, struct group *group)
 static int topic_search(struct stream *self, struct search *it, struct topic *topic)
 {
 	struct group *group;
-	int r = topic_refresh(self, it->call, topic);
+	int r = move_await(self, it->call, topic) ?: topic_refresh(self, it->call, topic);
 
 	it->log = topic_log(self, topic);
 	it->place = cell_arena_printf(cell_arena(it->call), "topic %s", topic->present_name);
@@ -97,7 +97,7 @@ static int topic_search(struct stream *self, struct search *it, struct topic *to
 	groups_walk(group, self)
 		if (r == 0 && group->topic == topic)
 			r = letters_search(it, group);
-	return r;
+	return r ?: move_check_read(self, it->call, topic, it->log);
 }
 
 /* A personal field is secret, and a topic remembers those. One of events has no schema. */

@@ -2,6 +2,7 @@
 # Topics that become replicated, and those that stay on their nodes.
 
 load stream
+load "$CELL_TOP/tests/lib/clock"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 
@@ -9,6 +10,7 @@ setup() { compile_setup; }
 teardown() {
 	[ -n "$BATS_TEST_COMPLETED" ] || for n in "${!cores[@]}"; do mesh_on "$n" report; done
 	mesh_stop
+	clock_stop
 }
 
 report() { cell health || true; cell stream lag || true; cell logs -n 8 stream || true; }
@@ -100,6 +102,46 @@ cluster_start() {
 	[ "$(mesh_on 1 ids)" = "$(seq 401)" ]
 }
 
+# slow_move_begin: the topic gets three pages of messages and a dead letter, which begin to move
+slow_move_begin() {
+	cluster_start 1 1
+	launch shop
+	launch billing '' 'retries = 0'
+	place 1 1 1 FAILS
+	until_so 60 prints "0 1" lag '"\(.lag) \(.dead)"'
+	seq -f '{"id": %g}' 2 2100 | cell stream publish orders
+	until_so 60 prints 0 lag .lag
+	node_slow stream 1
+	mesh_begin 1 cell stream replicate orders
+	until_so 60 eval '[[ $(topic) == raft* ]]'
+}
+
+@test "during a move, no command misses a message or a dead letter" {
+	slow_move_begin
+	cell stream topics orders --json | jq -e '.topics[0] | .end < 2100 and .messages >= 2100'
+	cell stream dead orders billing --json >dead 3>&- &
+	pids=$!
+	ids >tail 3>&- &
+	pids+=" $!"
+	cell stream seek orders billing end
+	[ "$(topic)" = "raft 2100" ]
+	wait $pids
+	[ "$(jq -r .value.id dead)" = 1 ]
+	[ "$(jq -r . tail)" = "$(seq 2100)" ]
+}
+
+@test "tail -f does not fall silent when its topic moves" {
+	cluster_start 1 1
+	cell call stream declare '{"name": "orders"}'
+	cell stream publish orders '{"id": 1}'
+	cell stream tail -f orders >"$dir/tail" 2>&1 3>&- &
+	pid=$!
+	until_so 60 grep -q id "$dir/tail"
+	cell stream replicate orders
+	until_so 20 grep 'topic orders has moved to the consensus cluster' "$dir/tail"
+	wait "$pid" || [ $? = 4 ]
+}
+
 @test "a node that was down follows, and a group outlasts a node that is no member" {
 	cluster_start 1 3 'replicas = *'
 	build billing
@@ -125,6 +167,7 @@ cluster_start() {
 
 # billing has handled 1 and 2 before they moved, and 3 is a dead letter. clicks is local.
 @test "a stored copy has its moved messages, and a stored topic stays local" {
+	clock_start_at 2026-12-31
 	mesh_start 1
 	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-moved.tar.gz"
 	cell -q deploy consensus
