@@ -2,12 +2,16 @@
 # A message keeps its meaning for a subscriber with other types, and after a rename.
 
 load stream
+load "$CELL_TOP/tests/lib/clock"
 
 setup() {
 	compile_setup
 	node_start
 }
-teardown() { node_stop; }
+teardown() {
+	node_stop
+	clock_stop
+}
 
 # program NAME <SOURCE: build that cell
 program() {
@@ -155,9 +159,17 @@ replay() { cell stream seek orders billing start; }
 	reads "1,0,"
 }
 
+# stored_start NAME DATE: a new node with that file of tests/formats, before its messages expire
+stored_start() {
+	node_stop
+	clock_start_at "$2"
+	node_start
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/$1.tar.gz"
+}
+
 # The topic has {"amount": 5, "state": "LENT"}. Its group has also been on NATS.
 @test "a stored catalog keeps its former names and logs" {
-	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-renames.tar.gz"
+	stored_start stream-1-renames 2026-12-31
 	subscriber 'NEW, OUT' 'int64_t cents; enum state state' 'in->cents, in->state'
 	start billing
 	replay
@@ -167,28 +179,28 @@ replay() { cell stream seek orders billing start; }
 
 # A NATS server had removed messages while the group was away.
 @test "a stored catalog keeps a loss that nobody has accepted" {
-	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-may-have-lost.tar.gz"
+	stored_start stream-1-may-have-lost 2026-12-31
 	run -8 cell run stream
 	until_so 30 health_has "perhaps unread ones; to accept that, run: cell stream seek orders.placed billing here"
 }
 
 # A restore with --to has brought back two unread messages.
 @test "a stored catalog keeps the hold of a restore" {
-	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/backup-held-group-1.tar.gz"
+	stored_start backup-held-group-1 2027-01-05
 	run cell run stream
 	until_so 30 health_has "repeat them: \`cell stream seek slips filing here\`"
 }
 
 # The member b was secret in the first version of the topic notes.
 @test "a stored catalog keeps its former secrets" {
-	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-former-secrets.tar.gz"
+	stored_start stream-1-former-secrets 2026-12-31
 	[ "$(cell stream tail --json notes | jq -r '.value.b // empty' | xargs)" = '(secret) (secret)' ]
 }
 
 # The topic orders has become purchases, and its group billing has become invoicing. Of six
 # messages, 1 and 4 wait for a retry, and 2 is a dead letter.
 @test "a stored catalog keeps its aliases, and a group its finished messages" {
-	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-aliases.tar.gz"
+	stored_start stream-1-aliases 2027-01-03
 	program shop <<-'C'
 		struct [[cell::message]] sale { int64_t id; };
 		[[stream::subscribe("purchases", group = "invoicing")]]
@@ -204,7 +216,7 @@ is_in_doubt() { [[ $(cell stream lag) == *"shop may have handled messages from 0
 
 # The groups billing and mails have moved from shop to money. shop has answered neither.
 @test "a stored catalog keeps the messages that a former cell may have handled" {
-	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-doubt.tar.gz"
+	stored_start stream-1-doubt 2027-01-03
 	until_so 60 is_in_doubt
 	run ! cell stream redrive orders mails
 	[[ $output == *"shop may have handled message 0"* ]]
