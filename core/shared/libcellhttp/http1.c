@@ -188,6 +188,11 @@ static void session_fail(struct conn *conn, struct session *session, llhttp_errn
 	}
 }
 
+static bool names_http1(const char *text, size_t len)
+{
+	return memmem(text, len, " HTTP/1.", strlen(" HTTP/1.")) != NULL;
+}
+
 static size_t parse(struct conn *conn, struct session *session, const char *text, size_t len)
 {
 	struct request *request = session->request;
@@ -204,8 +209,11 @@ static size_t parse(struct conn *conn, struct session *session, const char *text
 		return len;
 	}
 	/* A client whose method is in lower case can still read a 400. */
-	if (why == HPE_INVALID_METHOD && memmem(text, len, " HTTP/1.1\r\n", 11))
+	if (why == HPE_INVALID_METHOD && names_http1(text, len))
 		why = HPE_USER;
+	/* The first word of another protocol has passed for a method. */
+	if (why == HPE_INVALID_URL && *session->verb && !names_http1(text, len))
+		why = HPE_INVALID_METHOD;
 	is_valid = lines_check(session, text + len) && session->framing <= HEAD_MAX;
 	if (!is_valid || (why != HPE_OK && why != HPE_PAUSED)) {
 		session_fail(conn, session, why);
