@@ -121,8 +121,7 @@ int program_read_sections(struct command *command, const char *path, struct prog
 	return r;
 }
 
-/* Each check of a deploy asks, and a bundle never changes. So a command reads it only once.
- */
+/* A bundle never changes, so all checks of a deploy share one scan of its program. */
 static int sections_get(struct command *command, const char *path, struct program *program)
 {
 	static struct known {
