@@ -88,11 +88,19 @@ static void signals_unwatch(struct runtime *rt)
 	rt->stop_fd = -1;
 }
 
+/* At the exit, LeakSanitizer waits for a child. If that fails, it reads a random status. */
+static void reaping_end(void)
+{
+	(void)signal(SIGCHLD, SIG_DFL);
+}
+
 /* As process 1 of a sandbox, let the kernel reap orphans. */
 static void pid_1_duties(const struct runtime *rt)
 {
-	if (getpid() == 1 && !rt->reaps_children)
-		(void)signal(SIGCHLD, SIG_IGN);
+	if (getpid() != 1 || rt->reaps_children)
+		return;
+	if (signal(SIGCHLD, SIG_IGN) != SIG_IGN)
+		(void)atexit(reaping_end);
 }
 
 static int say_ready(struct runtime *rt, struct cell_call *call)
