@@ -27,7 +27,7 @@ clock_start() {
 
 # clock_start_at DATE: the same at the usual speed, for a file of tests/formats that would expire
 clock_start_at() {
-	clock_start
+	clock_start 1
 	test_clock date "$(date -ud "$1" +%s)"
 }
 

@@ -117,9 +117,10 @@ ran() { xargs <../ran; }
 bare_check() {
 	sed -i '1s/ a b c/ a b check-deb/; s/^test a b c:/test a:/' Makefile
 	cat >>Makefile <<-'END'
+		.SHELLFLAGS := -ec
 		MEET := timeout 20 sh -c
-		b: ; @$(MEET) 'echo >../meeting' && { [ -z "$$STOPPED" ] || kill -INT 0; }
-		check-deb: ; @$(MEET) 'cat ../meeting' && sleep $${STOPPED:+2}0 && [ -z "$$BROKEN" ]
+		b: ; @$(MEET) 'echo >../meeting'; [ -z "$$STOPPED" ] || kill -INT 0
+		check-deb: ; @$(MEET) 'cat ../meeting'; sleep $${STOPPED:+2}0; [ -z "$$BROKEN" ]
 	END
 	mkfifo ../meeting
 	commit

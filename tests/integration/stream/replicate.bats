@@ -121,13 +121,13 @@ slow_move_begin() {
 	cell stream topics orders --json | jq -e '.topics[0] | .end < 2100 and .messages >= 2100'
 	cell stream dead orders billing --json >dead 3>&- &
 	pids=$!
-	ids >tail 3>&- &
+	ids >tailed 3>&- &
 	pids+=" $!"
 	cell stream seek orders billing end
 	[ "$(topic)" = "raft 2100" ]
 	wait $pids
 	[ "$(jq -r .value.id dead)" = 1 ]
-	[ "$(jq -r . tail)" = "$(seq 2100)" ]
+	[ "$(jq -r . tailed)" = "$(seq 2100)" ]
 }
 
 @test "tail -f does not fall silent when its topic moves" {
