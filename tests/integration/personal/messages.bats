@@ -5,6 +5,8 @@
 load club
 load ../cache/stall
 load "$CELL_TOP/tests/lib/brokers"
+load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/mesh"
 
 setup() { node_start; }
 teardown() {
@@ -199,4 +201,18 @@ trip_replay() {
 	until_so 60 prints zebra-ada shown .value.name stream tail names --show-secrets
 	until_so 60 prints zebra-ada shown '.mails[].subject' mail list --to snake@example.org
 	holds_only_envelopes "$dir"
+}
+
+@test "an export has the messages of a topic that is moving to the cluster" {
+	node_stop
+	mesh_start 1
+	consensus_start 1
+	club_start
+	club_join 7
+	until_so 60 prints zebra-ada dead_letter .value.name --show-secrets
+	node_slow stream 1
+	mesh_begin 1 cell stream replicate people
+	until_so 60 prints raft shown '.topics[0].log' stream topics people
+	[[ $(cell security export club/member:21) == *'topic people'*zebra-bob* ]]
+	mesh_await "$begun"
 }

@@ -102,15 +102,15 @@ cluster_start() {
 	[ "$(mesh_on 1 ids)" = "$(seq 401)" ]
 }
 
-# slow_move_begin: the topic gets three pages of messages and a dead letter, which begin to move
+# slow_move_begin [COMMAND]: the topic gets three pages of messages and two of dead letters, which
+# begin to move. COMMAND starts billing.
 slow_move_begin() {
 	cluster_start 1 1
 	launch shop
-	launch billing '' 'retries = 0'
-	place 1 1 1 FAILS
-	until_so 60 prints "0 1" lag '"\(.lag) \(.dead)"'
-	seq -f '{"id": %g}' 2 2100 | cell stream publish orders
-	until_so 60 prints 0 lag .lag
+	"${1:-launch}" billing '' 'retries = 0'
+	seq -f '{"id": %g, "mood": "FAILS"}' 1100 | cell stream publish orders
+	seq -f '{"id": %g}' 1101 2100 | cell stream publish orders
+	until_so 90 prints "0 1100" lag '"\(.lag) \(.dead)"'
 	node_slow stream 1
 	mesh_begin 1 cell stream replicate orders
 	until_so 60 eval '[[ $(topic) == raft* ]]'
@@ -126,8 +126,32 @@ slow_move_begin() {
 	cell stream seek orders billing end
 	[ "$(topic)" = "raft 2100" ]
 	wait $pids
-	[ "$(jq -r .value.id dead)" = 1 ]
+	[ "$(jq -r .value.id dead)" = "$(seq 1100)" ]
 	[ "$(jq -r . tailed)" = "$(seq 2100)" ]
+}
+
+@test "during a move, a redrive finds all dead letters" {
+	slow_move_begin
+	cell stream redrive orders billing --discard
+	[ "$(topic)" = "raft 2100" ]
+	mesh_await "$begun"
+	[ -z "$(cell stream dead orders billing --json)" ]
+}
+
+# deploy_and_empty NAME ...: deploy the cell, and build a version that subscribes to nothing
+deploy_and_empty() {
+	build "$@"
+	cell -q deploy .
+	echo '#include <cell/cell.h>
+		[[cell::service("billing")]];
+		[[cell::handler]] static int ping(struct cell_call *) { return 0; }' >billing.c
+	compile billing
+}
+
+@test "during a move, a deploy counts the dead letters that it would strand" {
+	slow_move_begin deploy_and_empty
+	run -1 cell deploy . --check
+	[[ $output == *'the topic orders has 1100 waiting messages'* ]]
 }
 
 @test "tail -f does not fall silent when its topic moves" {
