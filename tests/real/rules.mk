@@ -197,6 +197,9 @@ check-stream: everything $(TEST_TOOLS)
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
 
+# huggingface_hub fails if the environment names a timeout of over 24 days.
+check-ai check-ml: export HF_HUB_ETAG_TIMEOUT := 600
+
 # MODEL names another GGUF file, and TOKENS the length of its answers.
 # PAIRS=1 TOKENS=200 is a short run.
 AI_TOOLS := $(abspath $(O))/ai-tools
