@@ -166,6 +166,14 @@ mesh_begin() {
 	all_begun+=("$begun")
 }
 
+# nucleus_ask METHOD CELL ITEM: Count or Delete an item, as a deploy does on this node
+nucleus_ask() {
+	local node
+	node=$(sed -n 's/^name = //p' "$CELL_RUNDIR/node.conf")
+	jq -n --arg node "$node" --arg keeper "$2" --arg item "$3" \
+		'{$node, $keeper, items: {items: [$item]}}' | cell call -t 60s nucleus "$1" -
+}
+
 # mesh_await PID...: wait for these of mesh_begin, and forget them; fails if one has failed
 mesh_await() {
 	local pid i failed=0

@@ -2,6 +2,7 @@
 #include "../celldb.h"
 #include "../directory.h"
 #include "../dispatch.h"
+#include "../shard/homes.h"
 #include "../shard/shards.h"
 #include "../upkeep/upkeep.h"
 #include "tools.h"
@@ -11,6 +12,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <errno.h>
@@ -82,6 +84,9 @@ static int list_tables(struct cell_call *call, void *self,
 		if (r == 0 && more.n_tables)
 			r = list_add(call, out, &more);
 	}
+	/* The owner may see a part, but an export or a forget must not. */
+	if (r == 0 && facts_caller_is(call, "security"))
+		return homes_check_moved(celldb->modes.shards, call);
 	return r;
 }
 

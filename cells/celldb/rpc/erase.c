@@ -3,27 +3,12 @@
 
 #include "../celldb.h"
 #include "../dispatch.h"
+#include "inventory.h"
 
 #include "celldb.cell.h"
 
 #include <cell/internal/erase.h>
 #include <cell/internal/manifest.h>
-
-static int tables_list(struct celldb *celldb, struct cell_call *call, enum table_mode mode,
-		       const char *store, struct celldb_table_list *ret_list)
-{
-	const struct celldb_tables_query query = { .store = store };
-	int r = mode == TABLE_LOCAL ? 1 : modes_has(&celldb->modes, mode, call);
-
-	*ret_list = (struct celldb_table_list){ 0 };
-	if (r <= 0)
-		return r;
-	return celldb_serve(celldb, mode, call,
-			    &(struct request){ .op = OP_LIST,
-					       .peer = REQUEST_OWNER,
-					       .in = &query,
-					       .out = ret_list });
-}
 
 static int table_drop(struct celldb *celldb, struct cell_call *call, enum table_mode mode,
 		      const struct celldb_table_info *table)
@@ -77,7 +62,7 @@ static int store_erase(struct celldb *celldb, struct cell_call *call, enum table
 		       const char *store, bool only_lists, struct ops_erased *out)
 {
 	struct celldb_table_list list;
-	int r = tables_list(celldb, call, mode, store, &list);
+	int r = celldb_store_list(celldb, call, mode, store, &list);
 
 	for (size_t i = 0; r == 0 && i < list.n_tables; i++)
 		r = erased_add(call, out,

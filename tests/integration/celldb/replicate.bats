@@ -2,6 +2,7 @@
 # cell db replicate on one node: tables change their mode with their rows.
 
 load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
@@ -123,11 +124,16 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 
 # The stored state is the released one, stopped on its way from raft to local on the node "stored".
 @test "a move that another node has left half-way holds its tables, until it is ended by force" {
+	node_stop
+	mesh_up 1
+	cell -q run celldb
 	released
 	unpack move-1
 	run -4 cell db count book
 	[[ $output == *"is moving from raft to local, on stored"* ]]
 	run -4 cell db sql 'SELECT count(*) FROM book'
+	[[ $output == *"is moving from raft to local, on stored"* ]]
+	run -4 nucleus_ask Count celldb "table $(cell db tables --json | jq -r '.[0].store')/book"
 	[[ $output == *"is moving from raft to local, on stored"* ]]
 	cell -q db replicate book --to local --force
 	rows | diff before -

@@ -168,6 +168,9 @@ restores_alone() (
 	until_so 60 db_on 1 -q put total id=2 n=0
 	refuses "people/customer waits" mesh_on 1 ./people add eu 21 21 MARK-EU
 	refuses "people/customer waits" db_on 1 backup early.backup
+	refuses "people/customer waits" mesh_on 1 cell security export people/customer:1
+	refuses "people/customer waits" mesh_on 1 nucleus_ask Count celldb 'table people/customer'
+	refuses "people/customer waits" mesh_on 1 nucleus_ask Count celldb 'table people/*'
 	mesh_up 2 "replicas = *"
 	mesh_join 2
 	mesh_wait 2
