@@ -329,7 +329,10 @@ static int topic_visit(struct stream *self, struct cell_call *call, struct topic
 
 	if (!item)
 		return no_memory(cell_error_slot(call), "a name");
-	r = topic_judge(self, call, topic, item, in, &reason);
+	/* A move would bring further messages behind the erasure. */
+	r = move_await(self, call, topic);
+	if (r == 0)
+		r = topic_judge(self, call, topic, item, in, &reason);
 	if (r == 0)
 		r = topic_is_theirs(self, call, topic, in, &is_theirs);
 	if (r == 0)

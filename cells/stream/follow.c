@@ -104,8 +104,7 @@ static int record_send(struct follow *follow, const struct stream_record *record
 {
 	struct cell_bytes value;
 
-	if (record_header(record, HEADER_TOMBSTONE).at ||
-	    record_header(record, HEADER_MOVED).at)
+	if (record_header(record, HEADER_TOMBSTONE).at || record_is_history(record))
 		return 0;
 	if (record_project(follow, record, &value) < 0)
 		return trouble_send(follow);

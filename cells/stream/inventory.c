@@ -281,6 +281,7 @@ static int item_count(struct stream *self, struct cell_call *call, const char *t
 	const char *topic = item_name(text, "topic");
 	struct ops_amount amount = { .item = text };
 	bool has_group = false;
+	const struct log *log;
 	struct item item;
 	int r = item_find(self, call, text, &item);
 
@@ -293,12 +294,15 @@ static int item_count(struct stream *self, struct cell_call *call, const char *t
 	r = move_await(self, call, item.topic);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "counting the %s", text);
-	amount.is_shared = topic_log(self, item.topic) != &self->local.log;
+	log = topic_log(self, item.topic);
+	amount.is_shared = log != &self->local.log;
 	r = topic_count(self, call, item.topic, &amount.stored, &(uint64_t){ 0 });
 	if (r == 0)
 		r = known_groups_count(&item, self, call, &amount, &has_group);
 	if (r == 0 && topic_is_in_raft(self, item.topic))
 		r = remote_groups_count(&item, self, call, &amount, &has_group);
+	if (r == 0)
+		r = move_check_read(self, call, item.topic, log);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "counting the %s", text);
 	if (item.group_name && !has_group)
@@ -376,6 +380,9 @@ static int item_delete(struct stream *self, struct cell_call *call, const char *
 	int r = item_find(self, call, text, &item);
 
 	if (r < 0 || !item.topic)
+		return r;
+	r = move_await(self, call, item.topic);
+	if (r < 0)
 		return r;
 	if (!item.group_name)
 		return topic_delete(self, call, item.topic);

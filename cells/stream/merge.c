@@ -215,16 +215,25 @@ void merge_note(struct stream *self, const char *name)
 		merge_ask(self);
 }
 
-int merge_append(struct stream *self, struct cell_call *call, struct topic *topic,
-		 struct stream_record *records, size_t n)
+int merge_await(struct stream *self, struct cell_call *call, const struct topic *topic)
 {
 	struct merge *merge = &self->merge;
 	int r = 0;
 
-	topic = topic_named(self, topic->name) ?: topic;
 	while (r == 0 && topic->declared.n_aliases && merge->is_running &&
 	       !merge->trouble.code)
 		r = condition_wait(&merge->changed, call);
+	return r;
+}
+
+int merge_append(struct stream *self, struct cell_call *call, struct topic *topic,
+		 struct stream_record *records, size_t n)
+{
+	struct merge *merge = &self->merge;
+	int r;
+
+	topic = topic_named(self, topic->name) ?: topic;
+	r = merge_await(self, call, topic);
 	if (r < 0)
 		return r;
 	topic->n_publishing++;

@@ -21,6 +21,8 @@ struct merge {
 void merge_ask(struct stream *self);
 /* The replicated log has a new message under NAME. Never waits. */
 void merge_note(struct stream *self, const char *name);
+/* Wait for the round that may bring messages to TOPIC, unless the last one has failed. */
+int merge_await(struct stream *self, struct cell_call *call, const struct topic *topic);
 
 /*
  * Append to TOPIC, or to the one that it has given way to. The records wait for a round, so

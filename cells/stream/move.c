@@ -7,6 +7,7 @@
  * cannot say that. So each record names the groups that have handled it, and they pass over
  * it.
  */
+#include "backup.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -59,6 +60,9 @@ static int page_move(struct stream *self, struct cell_call *call, const char *na
 	if (r == 0)
 		r = embedded_ops.append(&self->raft->copy.log, call, name, batch->records,
 					batch->n);
+	/* A backup may have saved that log already, and this store only later. */
+	if (r == 0)
+		r = backup_await_release(self, call);
 	if (r < 0)
 		return r;
 	return embedded_ops.trim(&self->local.log, call, name, INT64_MAX, batch->next);
@@ -262,11 +266,11 @@ int move_await(struct stream *self, struct cell_call *call, struct topic *topic)
 {
 	int r;
 
-	if (!topic_is_in_raft(self, topic))
-		return 0;
 	move_start(self, call, topic);
 	cell_idle_begin(call);
-	r = end_await(&topic->move, call);
+	r = merge_await(self, call, topic);
+	if (r == 0 && topic_is_in_raft(self, topic))
+		r = end_await(&topic->move, call);
 	cell_idle_end(call);
 	return r;
 }
@@ -301,8 +305,13 @@ int move_count_left(struct stream *self, struct cell_call *call, const struct to
 static int own_append(struct stream *self, struct cell_call *call, struct topic *topic,
 		      struct stream_record *records, size_t n)
 {
-	int r;
+	int r = 0;
 
+	/* Broadcasts and followers read the replicated log by now. */
+	for (size_t i = 0; r == 0 && i < n && topic->move.is_long; i++)
+		r = record_add(call, &records[i], HEADER_QUEUED, self->node);
+	if (r < 0)
+		return r;
 	topic->move.n_appending++;
 	r = embedded_ops.append(&self->local.log, call, topic->name, records, n);
 	topic->move.n_appending--;

@@ -26,8 +26,8 @@ struct move {
 /* Begin, unless TOPIC is not in raft, or its move runs or is done. Never waits. */
 void move_start(struct stream *self, struct cell_call *call, struct topic *topic);
 /*
- * Wait until the log of any TOPIC has all messages of this node. CELL_UNAVAILABLE: their move
- * has failed for a while, and goes on trying.
+ * Wait until the log of any TOPIC has all messages of this node, also those under a former
+ * name. CELL_UNAVAILABLE: their move has failed for a while, and goes on trying.
  */
 int move_await(struct stream *self, struct cell_call *call, struct topic *topic);
 /* After a read of LOG. CELL_UNAVAILABLE if TOPIC has begun to leave it meanwhile. */

@@ -55,7 +55,7 @@ static int record_deliver(struct reader *reader, struct cell_call *call,
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	/* The instances have had it from the topic's former log. */
-	if (record_header(record, HEADER_MOVED).at)
+	if (record_is_history(record))
 		return 0;
 	for (uint32_t n_failed = 0; !reader->is_stopping; n_failed++) {
 		const enum outcome outcome = attempt_make(reader, call, record, n_failed + 1);

@@ -24,6 +24,7 @@
  */
 #define HEADER_MOVED   "cell-moved-from"
 #define HEADER_HANDLED "cell-handled-by" /* with a space between two */
+#define HEADER_QUEUED  "cell-queued-on"  /* it was published there during that move */
 /* A dead letter has these, too. */
 #define HEADER_DEAD     "cell-dead-"
 #define HEADER_ERROR    "cell-dead-error"
@@ -62,6 +63,8 @@ bool record_may_repeat(const struct stream_record *record);
 /* Whether an aggregate of events-macros(7) has published it. */
 bool record_is_event(const struct stream_record *record);
 
+/* Whether it has moved, and was published before its topic was replicated. */
+bool record_is_history(const struct stream_record *record);
 /* Whether HEADER_HANDLED names GROUP. */
 bool record_is_handled(const struct stream_record *record, const char *group);
 

@@ -183,7 +183,7 @@ int replay_serve(struct cell_call *call, void *self, const struct stream_replayi
 	r = follow_check_caller(self, call, group->topic);
 	if (r < 0)
 		return r;
-	r = topic_refresh(self, call, group->topic);
+	r = move_await(self, call, group->topic) ?: topic_refresh(self, call, group->topic);
 	if (r < 0)
 		return r;
 	it.log = topic_log(self, group->topic);

@@ -252,7 +252,8 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 {
 	struct log *log = topic_log(self, topic);
 	struct stream_topic_info info = { .name = topic->present_name, .log = log->kind };
-	int r = topic_count(self, call, topic, &info.messages, &info.end);
+	int r = move_count_left(self, call, topic, &info.moving)
+			?: topic_count(self, call, topic, &info.messages, &info.end);
 	struct group *group;
 
 	if (log == &self->local.log && topic->declared.settings->is_replicated)
@@ -339,10 +340,11 @@ static int lag_add(struct group *group, struct cell_call *call, uint32_t partiti
 
 static int lag_count(struct group *group, struct cell_call *call, uint64_t *lag)
 {
-	int r = 0;
+	int r;
 
 	if (group->declared.settings->broadcast)
 		return broadcast_lag(group, call, lag);
+	r = move_count_left(group->self, call, group->topic, lag);
 	for (uint32_t i = 0; r == 0 && i < group->topic->partitions; i++)
 		r = lag_add(group, call, i, lag);
 	return r;

@@ -31,6 +31,22 @@ teardown() {
 	until_so 60 prints 6 count_of seen
 }
 
+@test "a flush waits for the events that are on their way to the cluster" {
+	messages_end() { cell stream topics --json | jq .topics[0].end; }
+	mesh_up 1
+	events_put seen 0 5
+	# These fill three pages of the move.
+	yes '{}' | head -2099 | cell -q stream publish cell-analytics
+	cell analytics flush
+	node_slow stream 1
+	cell -q deploy consensus
+	until_so 60 eval '(($(messages_end) < 2100))'
+	events_put seen 5 6
+	cell analytics flush
+	[ "$(messages_end)" = 2101 ]
+	[ "$(count_of seen)" = 6 ]
+}
+
 @test "the count equals the commits after kills, and goes with its application" {
 	servers_new 1
 	events_put owners 0 1

@@ -118,6 +118,25 @@ start() {
 	page_has far 'hi shared'
 }
 
+@test "during a move, instances get the new lines, and a new page gets no old one" {
+	mesh_start 1
+	consensus_start 1
+	cell -q run stream
+	build chat
+	cell call stream declare '{"name": "lines"}'
+	say {1..2100}
+	page_open one
+	node_slow stream 1
+	mesh_begin 1 cell stream replicate lines
+	until_so 60 eval "cell stream topics lines --json | jq -e '.topics[0].log == \"raft\"'"
+	say new
+	page_resume two
+	mesh_await "$begun"
+	say last
+	page_has two last
+	page_has one 'hi new last'
+}
+
 @test "health tells of a cell that is beyond the node's limit" {
 	start
 	build chat

@@ -154,6 +154,38 @@ deploy_and_empty() {
 	[[ $output == *'the topic orders has 1100 waiting messages'* ]]
 }
 
+@test "a topic that is deleted during its move leaves no message in the cluster" {
+	cluster_start 1 1
+	cell call stream declare '{"name": "orders"}'
+	seq -f '{"id": %g}' 2100 | cell stream publish orders
+	node_slow stream 1
+	mesh_begin 1 cell stream replicate orders
+	until_so 60 eval '[[ $(topic) == raft* ]]'
+	nucleus_ask Delete stream 'topic orders'
+	mesh_await "$begun"
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	[ -z "$(ids)" ]
+}
+
+# A backup saves the cluster's log and each node's store at different moments.
+@test "a moved message stays in its node's store while a backup holds the publishers" {
+	count_both() { cell stream topics orders --json | jq .topics[0].messages; }
+	cluster_start 1 1
+	cell call stream declare '{"name": "orders"}'
+	seq -f '{"id": %g}' 3 | cell stream publish orders
+	mkfifo "$dir/hold"
+	cell call -t 100s stream hold - <>"$dir/hold" >"$dir/held" 3>&- &
+	pid=$!
+	echo '{"what": "PUBLISHERS"}' >"$dir/hold"
+	until_so 60 test -s "$dir/held"
+	mesh_begin 1 cell stream replicate orders
+	until_so 60 prints "raft 3" topic
+	run ! until_so 2 prints 3 count_both
+	kill "$pid"
+	mesh_await "$begun"
+	[ "$(count_both)" = 3 ]
+}
+
 @test "tail -f does not fall silent when its topic moves" {
 	cluster_start 1 1
 	cell call stream declare '{"name": "orders"}'

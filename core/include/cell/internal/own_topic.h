@@ -122,8 +122,10 @@ static inline int own_topic_get_group(struct own_topic *topic, struct cell_call 
 			   topic->name, group);
 }
 
+/* With *RET_IS_MOVING, older messages are on their way to the cluster, and not in *RET_END.
+ */
 static inline int own_topic_get_end(struct own_topic *topic, struct cell_call *call,
-				    uint64_t *ret_end)
+				    uint64_t *ret_end, bool *ret_is_moving)
 {
 	const struct stream_name name = { .topic = topic->name };
 	struct stream_topic_list list;
@@ -134,9 +136,10 @@ static inline int own_topic_get_end(struct own_topic *topic, struct cell_call *c
 	if (list.n_topics != 1)
 		return cell_refuse(call, CELL_UNAVAILABLE, "the topic %s is missing",
 				   topic->name);
-	if (*list.topics->trouble && !list.topics->end)
+	if (*list.topics->trouble && (!list.topics->end || list.topics->moving))
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s", list.topics->trouble);
 	*ret_end = list.topics->end;
+	*ret_is_moving = list.topics->moving > 0;
 	return 0;
 }
 
@@ -148,19 +151,25 @@ static inline int own_topic_flush(struct own_topic *topic, struct cell_call *cal
 				  const char *group)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
-	uint64_t goal = 0, end, pause_ms = 0;
-	int err = own_topic_get_end(topic, call, &goal);
+	uint64_t goal = 0, end = 0, pause_ms = 0;
+	bool is_moving = true;
+	int err = 0;
 
-	for (end = goal; !err;) {
+	while (!err) {
 		struct stream_group_info info = { 0 };
+		const bool lacks_goal = is_moving;
 
-		err = own_topic_get_group(topic, call, group, &info);
-		if (err || end >= goal + info.lag)
+		err = own_topic_get_end(topic, call, &end, &is_moving);
+		if (lacks_goal)
+			goal = end;
+		if (!err)
+			err = own_topic_get_group(topic, call, group, &info);
+		if (err || (!is_moving && end >= goal + info.lag))
 			return err;
 		cell_rewind(call, mark);
 		pause_ms = backoff_next(pause_ms, OWN_TOPIC_POLL_FIRST_MS,
 					OWN_TOPIC_POLL_MAX_MS);
-		err = cell_sleep_ms(call, pause_ms) ?: own_topic_get_end(topic, call, &end);
+		err = cell_sleep_ms(call, pause_ms);
 	}
 	return err;
 }
