@@ -177,7 +177,10 @@ static int number_set(struct booster *booster, const char *name, double number)
 	return api.set(booster, name, text);
 }
 
-/* "hist" and the mean as the base are the defaults of later versions. */
+/*
+ * Versions differ in their defaults for the method, the base and the splits of categories.
+ * The newest check each parameter at once, so the classes come before their objective.
+ */
 static int parameters_set(struct booster *booster, const struct boosting *from)
 {
 	const struct ml_declaration *declaration = from->declaration;
@@ -185,12 +188,12 @@ static int parameters_set(struct booster *booster, const struct boosting *from)
 
 	if (api.set(booster, "nthread", "1") < 0 ||
 	    api.set(booster, "tree_method", "hist") < 0 ||
+	    api.set(booster, "max_cat_to_onehot", "4") < 0 ||
 	    number_set(booster, "max_depth", declaration->depth) < 0)
 		return -1;
 	if (kind == ML_KIND_ENUM)
-		return api.set(booster, "objective", "multi:softprob")
-			       ?: number_set(booster, "num_class",
-					     (double)declaration->n_classes);
+		return number_set(booster, "num_class", (double)declaration->n_classes)
+			       ?: api.set(booster, "objective", "multi:softprob");
 	return api.set(booster, "objective",
 		       kind == ML_KIND_BOOL ? "binary:logistic" : "reg:squarederror")
 		       ?: number_set(booster, "base_score", from->mean);
