@@ -115,7 +115,7 @@ cell_rename() {
 	git mv "$1" "$2"
 	git mv "$2/$1.c" "$2/$2.c"
 	git mv "$2/$1.cell" "$2/$2.cell"
-	rm -r "$2/build"
+	rm -rf "$2/build"
 	edit "s/\\<$1\\>/$2/" "$2/$2".{c,cell} "$2/.cell/project" site.app
 	needs_line "[renamed] cell.$1 = $2"
 }
