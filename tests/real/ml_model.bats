@@ -102,5 +102,6 @@ version() { b2sum -l 256 "$@" | cut -c -12 | tr -d '\n'; }
 @test "the example of the manual runs as typed" {
 	cd "$dir" || return
 	compile_by_make
-	PATH=${ML_PYTHON%/*}:$PATH follow ml-model.7 EXAMPLES
+	# skl2onnx imports a module that the newest scikit-learn warns of.
+	PYTHONWARNINGS=ignore::UserWarning PATH=${ML_PYTHON%/*}:$PATH follow ml-model.7 EXAMPLES
 }
