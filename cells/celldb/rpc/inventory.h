@@ -6,8 +6,7 @@
 struct celldb;
 struct celldb_table_list;
 
-/* All tables of STORE that have MODE. CELL_UNAVAILABLE if one may still wait for its region.
- */
+/* All tables of STORE that have MODE. CELL_UNAVAILABLE if one waits for its region. */
 int celldb_store_list(struct celldb *celldb, struct cell_call *call, enum table_mode mode,
 		      const char *store, struct celldb_table_list *ret_list);
 

@@ -179,7 +179,7 @@ static int number_set(struct booster *booster, const char *name, double number)
 
 /*
  * Versions differ in their defaults for the method, the base and the splits of categories.
- * The newest check each parameter at once, so the classes come before their objective.
+ * Version 3.5 checks each parameter at once, so the classes come before their objective.
  */
 static int parameters_set(struct booster *booster, const struct boosting *from)
 {

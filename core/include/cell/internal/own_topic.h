@@ -122,8 +122,7 @@ static inline int own_topic_get_group(struct own_topic *topic, struct cell_call 
 			   topic->name, group);
 }
 
-/* With *RET_IS_MOVING, older messages are on their way to the cluster, and not in *RET_END.
- */
+/* With *RET_IS_MOVING, *RET_END lacks messages that are on their way to the cluster. */
 static inline int own_topic_get_end(struct own_topic *topic, struct cell_call *call,
 				    uint64_t *ret_end, bool *ret_is_moving)
 {
