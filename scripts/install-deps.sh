@@ -132,8 +132,8 @@ run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db
 everything="$run $drivers"
 oci='buildah mmdebstrap debian-archive-keyring uidmap'
 first_tier='check bats clang clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
-	iproute2 strace tmux openssl curl python3-aiosmtpd'
-test="$first_tier $cell_tests gdb libclang-rt-dev faketime e2fsprogs oathtool protoc-gen-go"
+	iproute2 strace tmux openssl curl python3-aiosmtpd protoc-gen-go'
+test="$first_tier $cell_tests gdb libclang-rt-dev faketime e2fsprogs oathtool"
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
