@@ -26,7 +26,8 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 	until_so 30 has_copies 1 15
 	mesh_kill 1
 	until_so 30 db_on 2 -q put card id=2 pin=lost
-	mesh_kill 2
+	# After a kill, its latest rows would be only in the log of consensus.
+	mesh_down 2
 	mesh_kill 3
 	replicas_revive 1 node
 	run -4 db_on 1 get card 1
@@ -43,7 +44,7 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 	consensus_wait 3
 	until_so 60 has_copies 1 15
 	has_cards 2 "opensesame new"
-	until_so 30 compgen -G "${home[2]}/state/celldb/aside/raft.*"
+	until_so 30 eval "db_on 2 replicate | grep -E '^aside/raft.* card +2$'"
 	# A new copy has its rows before it has its vote.
 	until_so 30 is_placed
 	mesh_kill 1
