@@ -68,5 +68,6 @@ total() { cell db get --json "$1/total" 1 | jq -r .cents; }
 	site_undo
 	[ "$(deposit shop 1000) $(deposit shop 10000)" = "1111 11111" ]
 	until_so 60 prints 11111 total shop
-	cell health
+	# celldb looks at its outboxes once a second.
+	until_so 30 cell -q health
 }
