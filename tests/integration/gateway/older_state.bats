@@ -185,6 +185,8 @@ shows_whole() {
 	save() { mesh_on "$1" cell -q backup --pipe "cat >'$file'" --read-back "cat '$file'"; }
 	doubts() { [[ $(mesh_on 1 cell health --mesh --redundancy) == *"${name[3]} has joined, left or been restored"* ]]; }
 	save 1
+	# A backup in the second of the dismissal would count as the later one.
+	sleep 1
 	snapshot_take
 	save 3
 	mesh_down 3

@@ -132,6 +132,8 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 @test "a log that began with a copy does not take a later copy for it" {
 	topic_start
 	publish 1 2
+	# Any member's copy may begin the next log.
+	all_have 2
 	log_drop
 	publish 1 3
 	all_have 5
