@@ -14,6 +14,10 @@
 #include <string.h>
 #include <unistd.h>
 
+/* A join with a name that is taken is tried again after these pauses: 3 s in all. */
+#define PAUSE_FIRST_MS 200
+#define PAUSE_LAST_MS  1600
+
 #define SETTLE_MS 10000
 
 /* Longer than any token: the gateway says what is wrong with it. */
@@ -262,6 +266,18 @@ static int leave_loopback(struct command *command, const char *inviter, bool is_
 	return 0;
 }
 
+/* A removal that frees the name may be on its way to the inviter. The token stays valid. */
+static int join_try(struct cell_call *call, const struct gateway_join_request *in,
+		    struct gateway_joined *ret_joined)
+{
+	int err = gateway_join(call, in, ret_joined);
+
+	for (unsigned ms = PAUSE_FIRST_MS; err == CELL_ALREADY_EXISTS && ms <= PAUSE_LAST_MS;
+	     ms *= 2)
+		err = cell_sleep_ms(call, ms) ?: gateway_join(call, in, ret_joined);
+	return err;
+}
+
 int cmd_join(struct command *command, const struct options *options)
 {
 	struct addresses addresses = { 0 };
@@ -283,7 +299,7 @@ int cmd_join(struct command *command, const struct options *options)
 	/* The servers' own mark comes a moment later, and a program may be quicker. */
 	if (!err && options->is_copy)
 		err = held_write(command_call(command), HELD_ALL);
-	err = err ? err : gateway_join(command_call(command), &in, &joined);
+	err = err ? err : join_try(command_call(command), &in, &joined);
 	err = err ? err : leave_loopback(command, in.address, in.server);
 	if (err)
 		return err;

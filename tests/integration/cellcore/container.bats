@@ -422,8 +422,6 @@ listens_at() { [ "$(container_exec "$1" cell gateway --json | jq -r '.addresses[
 
 	container_exec two cell gateway trust remove one
 	container_exec three cell gateway trust remove one
-	# The name is free on two once that has the second signature.
-	until_so 30 prints '[]' eval 'container_exec two cell gateway trust pending --json | jq -c .'
 	container_exec two cell gateway invite --server | one sh
 	prints ready probe one
 	until_so 60 container_sees one 3
