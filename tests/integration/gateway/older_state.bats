@@ -186,7 +186,8 @@ shows_whole() {
 	doubts() { [[ $(mesh_on 1 cell health --mesh --redundancy) == *"${name[3]} has joined, left or been restored"* ]]; }
 	save 1
 	# A backup in the second of the dismissal would count as the later one.
-	sleep 1
+	saved_s=$EPOCHSECONDS
+	until_so 5 eval "((EPOCHSECONDS > $saved_s))"
 	snapshot_take
 	save 3
 	mesh_down 3
