@@ -167,6 +167,10 @@ answer() {
 	mesh_join 4
 	mesh_wait 4
 	servers_at 1
+	# A server can ask only the members whose addresses it has stored.
+	for i in 2 3; do
+		until_so 30 grep -q "^${name[4]} member .* ${ip[4]}:" "${home[i]}/state/gateway/members"
+	done
 	mesh_kill 2 3
 	cell -q recover --yes
 	until_so 30 prints 'linked removed removed member' states 4
