@@ -61,7 +61,8 @@ static int leftovers_list(struct command *command)
 		if (table->is_old_copy)
 			command_note(
 				command,
-				"%s is an old copy of a database of the cluster; to drop it: "
+				"%s is an old copy of a database of the cluster. If this node was "
+				"killed, it lacks the last commits before that; to drop it: "
 				"cell db replicate --from %s --drop",
 				table->place, table->place);
 		else

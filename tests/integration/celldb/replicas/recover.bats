@@ -45,6 +45,7 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 	until_so 60 has_copies 1 15
 	has_cards 2 "opensesame new"
 	until_so 30 eval "db_on 2 replicate | grep -E '^aside/raft.* card +2$'"
+	[[ $(db_on 2 replicate 2>&1) == *'If this node was killed, it lacks the last commits'* ]]
 	# A new copy has its rows before it has its vote.
 	until_so 30 is_placed
 	mesh_kill 1
