@@ -726,6 +726,12 @@ static int on_replicate(struct cell_call *call, void *userdata, const struct str
 		       ?: mode_replicate_for_peer(raft->self, call, in->topic, out);
 }
 
+static int on_offer(struct cell_call *call, void *raft, const struct topics_candidate *in,
+		    struct topics_candidate *out)
+{
+	return fellow_check(call) ?: seed_offer(raft, call, in->log, out);
+}
+
 int raft_new(struct stream *self, struct cell_call *call)
 {
 	static const struct topics_fellow_handlers handlers = {
@@ -735,6 +741,7 @@ int raft_new(struct stream *self, struct cell_call *call)
 		.attend = on_attend,
 		.ask = on_ask,
 		.replicate = on_replicate,
+		.offer = on_offer,
 	};
 	struct raft *raft = self->raft = calloc(1, sizeof *raft);
 	struct cell_arena *arena = cell_arena(call);

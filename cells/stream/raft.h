@@ -34,6 +34,9 @@ struct raft {
 	struct cell_error failure; /* why it is not ready */
 	struct cell_error full;    /* code 0: the copy has room */
 
+	/* raft_seed.c */
+	struct topics_candidate offer;
+
 	/* raft_guest.c */
 	bool is_guest; /* at the last guest_check() */
 	uint64_t guest_incarnation;
@@ -89,6 +92,20 @@ int raft_note(struct raft *raft, struct cell_call *call, const char *name,
 	      struct cell_bytes *ret_value);
 int raft_notes(struct raft *raft, struct cell_call *call, const char *prefix,
 	       struct topics_entry *ret_notes);
+
+/* ---- raft_seed.c ---- */
+
+/* Set `offer` from the STATE_NOTE of a copy of another log. INCARNATION 0: there is none. */
+int seed_prepare(struct raft *raft, struct cell_call *call, uint64_t incarnation,
+		 uint64_t index);
+/* Wait until `offer` is the one for LOG. */
+int seed_offer(struct raft *raft, struct cell_call *call, uint64_t log,
+	       struct topics_candidate *ret_offer);
+/*
+ * If the log is empty and a member has a copy, begin the log with the newest copy.
+ * CELL_UNAVAILABLE: a member that may have a newer one does not answer.
+ */
+int seed_propose(struct raft *raft, struct cell_call *call);
 
 /* ---- raft_copy.c ---- */
 

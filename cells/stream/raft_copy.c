@@ -5,9 +5,6 @@
  *
  * The copy's commits do not wait for the disk. After a crash, the log has what the file
  * lacks.
- *
- * After a restore, the copy is of a log that is gone. This node then proposes a seed. If that
- * is the new log's first entry, the copy stays, and the other members fetch it.
  */
 #include "raft.h"
 
@@ -16,7 +13,7 @@
 #include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/backoff.h>
-#include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
@@ -239,25 +236,14 @@ static int copy_discard(struct follower *follower, struct cell_call *call)
 
 /* ---- applying ---- */
 
-/* The entry with which this node would begin a log. */
-static int seed_make(struct raft *raft, struct cell_call *call, struct topics_entry *ret)
-{
-	*ret = (struct topics_entry){ .seed = raft->self->node };
-	return note_read(&raft->copy.store, call, STATE_NOTE, &ret->seed_incarnation,
-			 &ret->seed_index);
-}
-
 /* A later copy of this node has the log's entries already, and would apply them again. */
 static int own_seed_take(struct raft *raft, struct cell_call *call,
 			 const struct topics_entry *seed)
 {
-	struct topics_entry own;
-	int r = seed_make(raft, call, &own);
+	const struct topics_candidate *own = &raft->offer;
 
-	if (r < 0)
-		return r;
-	if (!seed->seed_incarnation || (seed->seed_incarnation == own.seed_incarnation &&
-					seed->seed_index == own.seed_index)) {
+	if (!seed->seed_incarnation ||
+	    (seed->seed_incarnation == own->incarnation && seed->seed_index == own->index)) {
 		raft->is_foreign = false;
 		return 0;
 	}
@@ -435,19 +421,15 @@ static int log_find(struct follower *follower, struct cell_call *call)
 		       ?: follower_locate(follower, call, &(struct logs_location){ 0 });
 }
 
-static int seed_propose(struct raft *raft, struct cell_call *call)
+/* Other members wait for the offer, so a damaged copy makes an empty one. */
+static int offer_make(struct raft *raft, struct cell_call *call, bool has_copy)
 {
-	struct topics_entry seed;
-	struct cell_bytes entry;
-	/* No log has the copy's entries any more, and a crash must not change the seed. */
-	int r = store_flush(&raft->copy.store, call) ?: seed_make(raft, call, &seed);
+	uint64_t incarnation = 0, index = 0;
+	int r = 0;
 
-	if (r < 0)
-		return r;
-	entry = message_encode(cell_arena(call), &topics_entry_type, &seed);
-	if (!entry.at)
-		return no_memory(cell_error_slot(call), "an entry");
-	return raft_propose(raft, call, entry, false, 0, NULL);
+	if (has_copy)
+		r = note_read(&raft->copy.store, call, STATE_NOTE, &incarnation, &index);
+	return r ?: seed_prepare(raft, call, incarnation, index);
 }
 
 static int own_open(struct follower *follower, struct cell_call *call)
@@ -456,9 +438,13 @@ static int own_open(struct follower *follower, struct cell_call *call)
 	int r = copy_open(raft, call);
 
 	raft->term = 0;
+	if (r == CELL_DATA_LOSS)
+		(void)offer_make(raft, call, false);
+	if (r == 0)
+		r = offer_make(raft, call, raft->is_foreign);
 	/* The copy of a former holder is old. It must not stand in for the lost ones unasked.
 	 */
-	if (r < 0 || !raft->is_foreign || follower->was_lost)
+	if (r < 0 || raft->stored || follower->was_lost)
 		return r;
 	return seed_propose(raft, call);
 }

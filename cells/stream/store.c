@@ -392,6 +392,25 @@ int store_bounds(struct store *store, struct cell_call *call, const char *topic,
 	return r;
 }
 
+static int on_end(void *count, struct cell_store_bytes, struct cell_store_bytes end)
+{
+	if (end.len == 8)
+		*(uint64_t *)count += number_at(end.at);
+	return 0;
+}
+
+int store_count_appends(struct store *store, struct cell_call *call, uint64_t *ret_count)
+{
+	const struct key from = key_of('e', NULL, "", 0);
+	READING txn = { 0 };
+	int r = read_begin(store, call, &txn);
+
+	*ret_count = 0;
+	if (r < 0)
+		return r;
+	return walk(&txn, &from, from.len, on_end, ret_count, cell_error_slot(call));
+}
+
 int store_note(struct store *store, struct cell_call *call, const char *name,
 	       struct cell_bytes *ret_value)
 {

@@ -52,6 +52,8 @@ int store_read(struct store *store, struct cell_call *call, const struct log_ran
 	       struct log_batch *ret_batch);
 int store_bounds(struct store *store, struct cell_call *call, const char *topic,
 		 struct log_bounds *ret_bounds);
+/* How many records all topics have ever had. */
+int store_count_appends(struct store *store, struct cell_call *call, uint64_t *ret_count);
 
 /* The note NAME, in CALL. It is empty if there is none. */
 int store_note(struct store *store, struct cell_call *call, const char *name,

@@ -132,8 +132,6 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 @test "a log that began with a copy does not take a later copy for it" {
 	topic_start
 	publish 1 2
-	# Any member's copy may begin the next log.
-	all_have 2
 	log_drop
 	publish 1 3
 	all_have 5
@@ -156,6 +154,46 @@ advice_follow_any() {
 		return
 	done
 	return 1
+}
+
+@test "a new log waits for all members, and begins with the newest copy" {
+	topic_start
+	publish 1 2
+	all_have 2
+	stop stream 1 2
+	until_so 60 publish 3 1
+	count=$(end_on 3)
+	stop stream 3
+	log_drop
+	start stream 1 2
+	until_so 30 mesh_on 1 health_has "${name[3]} may have a newer copy"
+	run -4 mesh_on 2 cell stream publish orders '{}'
+	start stream 3
+	all_have "$count"
+	for n in 1 2 3; do until_so 30 mesh_on $n is_healthy; done
+}
+
+@test "the advice about a member that never answers lets a new log begin" {
+	topic_start
+	publish 1 2
+	all_have 2
+	mesh_kill 3
+	mesh_on 1 log_drop
+	until_so 60 mesh_on 1 health_has "cell consensus remove ${name[3]}"
+	until_so 30 mesh_on 1 cell consensus remove "${name[3]}"
+	for n in 1 2; do until_so 60 prints 2 end_on $n; done
+}
+
+@test "members without a copy begin no empty log while another has one" {
+	topic_start
+	publish 1 2
+	all_have 2
+	stop stream 1 2 3
+	rm -r "${home[1]}/state/stream/raft" "${home[2]}/state/stream/raft"
+	log_drop
+	mesh_on 3 cell -q enable stream
+	start stream 1 2
+	all_have 2
 }
 
 @test "copies that are all ahead of their log refuse, and the advice keeps their messages" {
