@@ -13,6 +13,9 @@
 
 #define SAVE_MS  100
 #define RETRY_MS 1000
+/* How long a move waits for the instances, and how often it looks at them. */
+#define CATCH_UP_MS 5000
+#define LOOK_MS     20
 
 /* ---- the note with the positions: instances miss nothing while this cell restarts ---- */
 
@@ -22,19 +25,49 @@ static char *note_name(char out[static NOTE_NAME_SIZE], const struct group *grou
 	return out;
 }
 
-/* Without a note for this log, the group begins now. */
+/* Whether the own store has had a message from OFFSET on that no other log delivers. */
+static bool is_behind(struct group *group, struct cell_call *call, uint64_t offset)
+{
+	const struct log_range range = {
+		.topic = group->topic->name, .from = offset, .max = 1, .max_bytes = 1
+	};
+	struct store *store = &group->self->local.store;
+	struct log_bounds bounds;
+	struct log_batch batch;
+
+	if (store_bounds(store, call, range.topic, &bounds) < 0 || offset >= bounds.end)
+		return false;
+	if (offset < bounds.first || store_read(store, call, &range, &batch) < 0)
+		return true;
+	return batch.n && !record_is_queued(batch.records);
+}
+
+/*
+ * Without a note for this log, the group begins now. If it has just left the own store, the
+ * result has that `log`, and the positions of the instances that were behind there.
+ */
 static struct topics_readers positions_load(struct group *group, struct cell_call *call)
 {
-	struct topics_readers stored;
+	struct topics_readers stored,
+		fresh = { .log = group->log->kind,
+			  .since_ms = (int64_t)clock_ms(CLOCK_REALTIME) };
+	struct embedded *local = &group->self->local;
 	char name[NOTE_NAME_SIZE];
 	struct cell_bytes note;
 
-	if (store_note(&group->self->local.store, call, note_name(name, group), &note) == 0 &&
-	    message_decode(cell_arena(call), &topics_readers_type, note, &stored, NULL) ==
-		    0 &&
-	    strcmp(stored.log, group->log->kind) == 0)
+	if (store_note(&local->store, call, note_name(name, group), &note) < 0 ||
+	    message_decode(cell_arena(call), &topics_readers_type, note, &stored, NULL) < 0)
+		return fresh;
+	if (strcmp(stored.log, group->log->kind) == 0)
 		return stored;
-	return (struct topics_readers){ .since_ms = (int64_t)clock_ms(CLOCK_REALTIME) };
+	if (strcmp(stored.log, local->log.kind) != 0)
+		return fresh;
+	fresh.log = stored.log;
+	for (size_t i = 0; i < stored.n_positions; i++)
+		if (is_behind(group, call, stored.positions[i].offset))
+			(void)cell_append(call, fresh.n_positions, fresh.positions,
+					  stored.positions[i]);
+	return fresh;
 }
 
 static int positions_save(struct group *group, struct cell_call *call)
@@ -62,14 +95,24 @@ static int positions_save(struct group *group, struct cell_call *call)
 	return embedded_note(&group->self->local, call, note_name(name, group), note);
 }
 
-static uint64_t position_find(const struct topics_readers *stored,
-			      const struct reader *reader)
+static void position_restore(struct reader *reader, struct cell_call *call,
+			     const struct topics_readers *stored)
 {
-	for (size_t i = 0; i < stored->n_positions; i++)
-		if (stored->positions[i].instance == reader->instance &&
-		    stored->positions[i].partition == reader->partition)
-			return stored->positions[i].offset;
-	return 0;
+	for (size_t i = 0; i < stored->n_positions; i++) {
+		const struct topics_readers_position *position = &stored->positions[i];
+
+		if (position->instance != reader->instance ||
+		    position->partition != reader->partition)
+			continue;
+		if (strcmp(stored->log, reader->group->log->kind) == 0) {
+			reader->next = position->offset;
+			return;
+		}
+		(void)cell_refuse(call, CELL_DATA_LOSS,
+				  "it was behind when the topic moved, and lacks the rest up "
+				  "to the move");
+		reader_note_miss(reader, call, position->offset);
+	}
 }
 
 /* ---- a reader for each instance and partition ---- */
@@ -131,7 +174,8 @@ static bool instances_have(const struct instances *all, uint64_t id)
 	return false;
 }
 
-static int instance_serve(struct group *group, const struct instance *instance,
+static int instance_serve(struct group *group, struct cell_call *call,
+			  const struct instance *instance,
 			  const struct topics_readers *stored)
 {
 	struct reader next = { .group = group,
@@ -145,8 +189,10 @@ static int instance_serve(struct group *group, const struct instance *instance,
 		if (reader->instance == instance->id && !reader->is_stopping)
 			next.partition++;
 	for (; r == 0 && next.partition < group->topic->partitions; next.partition++) {
-		next.next = position_find(stored, &next);
-		r = reader_start(&next);
+		struct reader restored = next;
+
+		position_restore(&restored, call, stored);
+		r = reader_start(&restored);
 	}
 	return r;
 }
@@ -168,7 +214,7 @@ static int readers_match(struct group *group, struct cell_call *call,
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < all.n; i++)
-		if (instance_serve(group, &all.items[i], stored) < 0)
+		if (instance_serve(group, call, &all.items[i], stored) < 0)
 			return no_memory(cell_error_slot(call), "a reader");
 	return 0;
 }
@@ -209,7 +255,7 @@ static void save(struct group *group, struct cell_call *call)
 	(void)cell_sleep_ms(call, pause_ms);
 }
 
-/* Only the end of this cell keeps the note. Handlers end first, so that it is exact. */
+/* Only a move and the end of this cell keep the note. Handlers end first, so it is exact. */
 static int leave(struct cell_call *call, void *userdata)
 {
 	struct group *group = userdata;
@@ -217,7 +263,7 @@ static int leave(struct cell_call *call, void *userdata)
 
 	while (group->n_running && condition_wait(&group->settled, call) == 0)
 		continue;
-	if (!group->self->is_ending)
+	if (!group->self->is_ending && topic_log(group->self, group->topic) == group->log)
 		(void)embedded_note(&group->self->local, call, note_name(name, group),
 				    (struct cell_bytes){ 0 });
 	else if (group->broadcast.needs_saving)
@@ -265,6 +311,30 @@ void broadcast_restart(struct group *group)
 	broadcast_review(group);
 }
 
+static bool has_caught_up(struct group *group, struct cell_call *call)
+{
+	const struct reader *reader;
+
+	if (broadcast_is_starting(group))
+		return false;
+	list_walk(reader, &group->broadcast.readers, struct reader, node)
+		if (group->log == &group->self->local.log &&
+		    is_behind(group, call, reader->next))
+			return false;
+	return true;
+}
+
+void broadcast_await(struct group *group, struct cell_call *call)
+{
+	const uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + CATCH_UP_MS;
+	const struct cell_arena_mark mark = cell_mark(call);
+
+	while (group->is_supervised && group->declared.settings->broadcast &&
+	       !has_caught_up(group, call) && clock_ms(CLOCK_MONOTONIC) < until_ms &&
+	       cell_sleep_ms(call, LOOK_MS) == 0)
+		cell_rewind(call, mark);
+}
+
 /* ---- reports ---- */
 
 bool broadcast_is_starting(const struct group *group)
@@ -280,7 +350,9 @@ bool broadcast_is_starting(const struct group *group)
 
 int broadcast_lag(struct group *group, struct cell_call *call, uint64_t *ret_lag)
 {
-	struct log *log = topic_log(group->self, group->topic);
+	/* The readers leave a log later than the topic does. */
+	struct log *log =
+		group->is_supervised ? group->log : topic_log(group->self, group->topic);
 	uint64_t lag = 0;
 
 	for (uint32_t i = 0; i < group->topic->partitions; i++) {

@@ -26,6 +26,11 @@ void broadcast_run(struct group *group, struct cell_call *call);
 void broadcast_review(struct group *group);
 /* A test has come or gone: go on with the messages from now on. Never waits. */
 void broadcast_restart(struct group *group);
+/*
+ * For a move: wait some seconds until the instances read the group's log, and have had all
+ * that only the own store delivers. Other kinds of groups do not wait.
+ */
+void broadcast_await(struct group *group, struct cell_call *call);
 
 /* Whether an instance may still lack a reader, or that a position. Never waits. */
 bool broadcast_is_starting(const struct group *group);

@@ -388,15 +388,10 @@ void topic_renew(struct stream *self, struct cell_call *call, struct topic *topi
 	topic->partitions = 0;
 	topic->trouble.code = 0;
 	cell_event_set(&self->expiry);
-	groups_walk(group, self) {
-		if (group->topic != topic || !group->is_supervised ||
-		    group->log == topic_log(self, topic) ||
-		    task_lock_take(&group->control, call) < 0)
-			continue;
-		group_stop(group, call);
-		group_start(group);
-		task_lock_release(&group->control);
-	}
+	groups_walk(group, self)
+		if (group->topic == topic && group->is_supervised &&
+		    group->log != topic_log(self, topic))
+			(void)group_switch(group, call);
 }
 
 int topic_declare(struct stream *self, struct cell_call *call, const struct stream_topic *in,

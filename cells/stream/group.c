@@ -175,6 +175,21 @@ void group_stop(struct group *group, struct cell_call *call)
 	(void)cell_call_apart(call, stop_run, group);
 }
 
+int group_switch(struct group *group, struct cell_call *call)
+{
+	int r = task_lock_take(&group->control, call);
+
+	if (r < 0)
+		return r;
+	if (group->log && group->log != topic_log(group->self, group->topic)) {
+		broadcast_await(group, call);
+		group_stop(group, call);
+		group_start(group);
+	}
+	task_lock_release(&group->control);
+	return 0;
+}
+
 int group_renew(struct group *group, struct cell_call *call)
 {
 	int r;

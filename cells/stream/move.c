@@ -154,21 +154,6 @@ static int messages_move(struct stream *self, struct cell_call *call, struct top
 	return r;
 }
 
-/* Its position in the own store is final afterwards. */
-static int group_switch(struct group *group, struct cell_call *call)
-{
-	int r = task_lock_take(&group->control, call);
-
-	if (r < 0)
-		return r;
-	if (group->log == &group->self->local.log) {
-		group_stop(group, call);
-		group_start(group);
-	}
-	task_lock_release(&group->control);
-	return 0;
-}
-
 static int move_once(struct stream *self, struct cell_call *call, struct topic *topic)
 {
 	struct group *group;
@@ -177,9 +162,13 @@ static int move_once(struct stream *self, struct cell_call *call, struct topic *
 	/* A handler may publish to its own topic, and must be able to end. */
 	topic->move.is_long = !topic->move.trouble.code;
 	condition_wake(&topic->move.changed);
-	groups_walk(group, self)
-		if (r == 0 && group->topic == topic)
-			r = group_switch(group, call);
+	groups_walk(group, self) {
+		if (r < 0 || group->topic != topic)
+			continue;
+		r = group_switch(group, call);
+		/* A reader that opens later could skip the queued messages. */
+		broadcast_await(group, call);
+	}
 	groups_walk(group, self)
 		if (r == 0 && group->topic == topic)
 			r = letters_move(group, call);

@@ -15,8 +15,7 @@
 /* How long health shows that an instance has missed a message. */
 #define MISS_MS 600000
 
-/* CALL has the reason. */
-static void miss_note(struct reader *reader, struct cell_call *call, uint64_t offset)
+void reader_note_miss(struct reader *reader, struct cell_call *call, uint64_t offset)
 {
 	char shown[2 * CELL_ERROR_TEXT_MAX];
 
@@ -54,8 +53,8 @@ static int record_deliver(struct reader *reader, struct cell_call *call,
 	const struct stream_subscription of = *reader->group->declared.settings;
 	const struct cell_arena_mark mark = cell_mark(call);
 
-	/* The instances have had it from the topic's former log. */
-	if (record_is_history(record))
+	/* The instances have had it from the topic's former log, or get it from the next. */
+	if (record_is_history(record) || record_is_queued(record))
 		return 0;
 	for (uint32_t n_failed = 0; !reader->is_stopping; n_failed++) {
 		const enum outcome outcome = attempt_make(reader, call, record, n_failed + 1);
@@ -68,7 +67,7 @@ static int record_deliver(struct reader *reader, struct cell_call *call,
 		if (outcome == OUTCOME_UNREACHED || reader->is_stopping)
 			return r;
 		if (outcome == OUTCOME_BROKEN || n_failed >= of.retries) {
-			miss_note(reader, call, record->offset);
+			reader_note_miss(reader, call, record->offset);
 			return 0;
 		}
 		if (n_failed + 1 >= STUCK_ATTEMPTS)
@@ -121,7 +120,7 @@ static void gap_check(struct reader *reader, struct cell_call *call)
 	(void)cell_refuse(call, CELL_DATA_LOSS,
 			  "retention has dropped %" PRIu64 " unread messages",
 			  bounds.first - reader->next);
-	miss_note(reader, call, reader->next);
+	reader_note_miss(reader, call, reader->next);
 }
 
 /* It names no group to the log, so a broker stores nothing for an instance. */

@@ -22,5 +22,7 @@ struct reader {
 int reader_start(const struct reader *reader);
 /* Never waits. The group's `settled` is woken when it has ended. */
 void reader_stop(struct reader *reader);
+/* Report that the instance will never get the message OFFSET. CALL has the reason. */
+void reader_note_miss(struct reader *reader, struct cell_call *call, uint64_t offset);
 /* Its trouble, for health; or NULL. */
 const struct cell_error *reader_trouble(const struct reader *reader);

@@ -59,6 +59,12 @@ bool record_is_history(const struct stream_record *record)
 	       !record_header(record, HEADER_QUEUED).at;
 }
 
+bool record_is_queued(const struct stream_record *record)
+{
+	return record_header(record, HEADER_QUEUED).at &&
+	       !record_header(record, HEADER_MOVED).at;
+}
+
 bool record_is_handled(const struct stream_record *record, const char *group)
 {
 	const struct cell_bytes names = record_header(record, HEADER_HANDLED);

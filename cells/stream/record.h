@@ -65,6 +65,8 @@ bool record_is_event(const struct stream_record *record);
 
 /* Whether it has moved, and was published before its topic was replicated. */
 bool record_is_history(const struct stream_record *record);
+/* Whether it was published during a move, and has yet to move. */
+bool record_is_queued(const struct stream_record *record);
 /* Whether HEADER_HANDLED names GROUP. */
 bool record_is_handled(const struct stream_record *record, const char *group);
 

@@ -256,6 +256,9 @@ int topic_check_reader(const struct topic *topic, struct cell_call *call, const 
 void group_start(struct group *group);
 /* Its cell or its settings are new: start it, and try again now. Never waits. */
 void group_resume(struct group *group);
+/* Restart it if its topic has another log now. Its position in the former one is then final.
+ */
+int group_switch(struct group *group, struct cell_call *call);
 /* Restart it if it has become a broadcast group, or has stopped being one. */
 int group_renew(struct group *group, struct cell_call *call);
 /* With the lock `control`: let its handlers end, and store its positions. */

@@ -137,6 +137,41 @@ start() {
 	page_has one 'hi new last'
 }
 
+# page_open_local: the page "one" of a topic that is still in the node's own store
+page_open_local() {
+	mesh_start 1
+	consensus_start 1
+	cell -q run stream
+	build chat
+	cell call stream declare '{"name": "lines"}'
+	say early
+	page_open one
+}
+
+@test "a move waits for an instance that is behind" {
+	page_open_local
+	kill -STOP "$pid"
+	say a b
+	mesh_begin 1 cell stream replicate lines
+	until_so 60 eval "cell stream topics lines --json | jq -e '.topics[0].log == \"raft\"'"
+	[ "$(lag .lag)" = 2 ]
+	say c
+	kill -CONT "$pid"
+	mesh_await "$begun"
+	say d
+	page_has one 'hi a b c d'
+	is_healthy
+}
+
+@test "health tells of an instance that a move has left behind" {
+	page_open_local
+	say slow{1..100}
+	cell stream replicate lines
+	until_so 30 health_has "instance $instance of chat: it has missed message"
+	say new
+	until_so 30 eval '[[ $(page one) == "hi slow1 "*" new" ]]'
+}
+
 @test "health tells of a cell that is beyond the node's limit" {
 	start
 	build chat

@@ -23,6 +23,8 @@ static int heard(struct cell_call *call, const struct line *in)
 {
 	if (strcmp(in->text, "rude") == 0)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "mind your words");
+	if (strncmp(in->text, "slow", strlen("slow")) == 0)
+		return cell_sleep_ms(call, 500);
 	return 0;
 }
 
