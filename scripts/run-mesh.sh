@@ -37,11 +37,19 @@ each() {
 	done
 }
 
+# The nodes stop together. Each prints its lines at once, so that they do not mix.
+node_down() {
+	status=0
+	said=$(cell --rundir "$1" down 2>&1) || status=$?
+	printf '%s\n' "$said" >&2
+	return "$status"
+}
+
 down() {
 	pids=
 	for folder in rundir/node*/; do
 		[ -e "$folder/node.conf" ] || continue
-		cell --rundir "$PWD/${folder%/}" down &
+		node_down "$PWD/${folder%/}" &
 		pids="$pids $!"
 	done
 	for pid in $pids; do
