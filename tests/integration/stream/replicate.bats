@@ -235,6 +235,18 @@ deploy_and_empty() {
 	[ "$(cell stream topics clicks --json | jq -r '.topics[0].log')" = embedded ]
 }
 
+# The node was killed during a move. It had the lines "early" and "a" before that.
+@test "a stored move goes on, and its queued line keeps its header" {
+	clock_start_at 2027-01-10
+	mesh_start 1
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-queued.tar.gz"
+	cell -q deploy consensus
+	until_so 60 prints 'early a queued' eval "cell stream tail lines --json | jq -r .value.text | xargs"
+	cell call stream tail '{"topic": "lines", "last": 3}' >records
+	[ "$(grep -o cell-moved-from records | wc -l)" = 3 ]
+	[ "$(grep -o cell-queued-on records | wc -l)" = 1 ]
+}
+
 @test "a node gives its messages only to nodes that it trusts, and a local topic stays" {
 	mesh_start 2
 	for n in 1 2; do
