@@ -266,7 +266,7 @@ static const struct verb {
 	{ { "place", .summary = "say how many members hold a named log",
 	    .options = place_options, .arguments = log_arguments },
 	  .run = cmd_place },
-	{ { "drop", .summary = "delete a named log on all members",
+	{ { "drop", .summary = "delete a named log on all members; data may be lost",
 	    .arguments = log_arguments },
 	  .run = cmd_drop },
 };

@@ -84,7 +84,12 @@ int cmd_drop(struct command *command, const struct options *options)
 	tries.may_repeat = false;
 	while (tries_next(&tries))
 		tries.err = logs_drop(tries.call, &log, &done);
-	if (tries.err || !command->is_json)
+	if (tries.err)
 		return tries_end(&tries);
+	command_note(command,
+		     "the log is gone, with all that its owner has not stored itself; "
+		     "a cell that was killed lacks its last seconds");
+	if (!command->is_json)
+		return 0;
 	return command_json(command, json_pack("{s:I}", "dropped", (json_int_t)log.log));
 }

@@ -84,7 +84,8 @@ teardown() { mesh_stop; }
 	run -1 ask 2 open '"name": "numbers"'
 	[[ $output == *"named logs need a member on this node"* ]]
 
-	consensus_on 1 drop "$mine"
+	run -0 consensus_on 1 drop "$mine"
+	[[ $output == *'gone, with all that its owner has not stored'* ]]
 	mesh_on 1 node_kill consensus
 	add 1 5
 	[[ $(state_of 1) == "10 "* ]]
