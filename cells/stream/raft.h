@@ -22,6 +22,7 @@ struct raft {
 	/* raft_copy.c */
 	struct follower follower;
 	bool is_ready;
+	uint64_t ready_ms; /* since when; monotonic */
 	bool is_foreign; /* the copy is of another log, as after a restore */
 	uint64_t stored; /* the last entry that the copy has */
 	struct {

@@ -13,6 +13,7 @@
 #include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
@@ -406,6 +407,8 @@ static int batch_take(struct follower *follower, struct cell_call *call,
 			"they were lost when the cluster was recovered; to go on with "
 			"what the members still have, run: cell consensus drop %" PRIu64,
 			follower->log.log);
+	if (!raft->is_ready)
+		raft->ready_ms = clock_ms(CLOCK_MONOTONIC);
 	raft->is_ready = !raft->is_foreign;
 	raft->is_guest = false;
 	raft->failure.code = 0;

@@ -119,7 +119,7 @@ static int newest_find(struct raft *raft, struct cell_call *call,
 		return 0;
 	return cell_refuse(
 		call, CELL_UNAVAILABLE,
-		"%s may have a newer copy: start stream there, or run: cell consensus remove %s",
+		"%s may have a newer copy: start stream there, or lose it with: cell consensus remove %s",
 		silent, silent);
 }
 

@@ -109,6 +109,9 @@ static bool trouble_has_passed(struct stream *self, const struct topic *topic)
 {
 	const bool is_old = clock_ms(CLOCK_MONOTONIC) > topic->troubled_ms + TROUBLE_MS;
 
+	if (topic->trouble.code == CELL_UNAVAILABLE && topic_is_in_raft(self, topic) &&
+	    self->raft->is_ready && self->raft->ready_ms > topic->troubled_ms)
+		return true;
 	if (topic->trouble.code != CELL_RESOURCE_EXHAUSTED)
 		return is_old;
 	/* Only a publish tells whether a broker has room again. */

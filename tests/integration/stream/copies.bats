@@ -170,6 +170,7 @@ advice_follow_any() {
 	run -4 mesh_on 2 cell stream publish orders '{}'
 	start stream 3
 	all_have "$count"
+	[[ $(mesh_on 2 cell health stream 2>&1) != *'takes no messages'* ]]
 	for n in 1 2 3; do until_so 30 mesh_on $n is_healthy; done
 }
 
@@ -179,7 +180,7 @@ advice_follow_any() {
 	all_have 2
 	mesh_kill 3
 	mesh_on 1 log_drop
-	until_so 60 mesh_on 1 health_has "cell consensus remove ${name[3]}"
+	until_so 60 mesh_on 1 health_has "or lose it with: cell consensus remove ${name[3]}"
 	until_so 30 mesh_on 1 cell consensus remove "${name[3]}"
 	for n in 1 2; do until_so 60 prints 2 end_on $n; done
 }
