@@ -43,8 +43,9 @@ static bool is_behind(struct group *group, struct cell_call *call, uint64_t offs
 }
 
 /*
- * Without a note for this log, the group begins now. If it has just left the own store, the
- * result has that `log`, and the positions of the instances that were behind there.
+ * Without a note for this log, the group begins now. If it has just left the own store, it
+ * goes on: other nodes may have published here already. The result then has the former `log`,
+ * and the positions of the instances that were behind there.
  */
 static struct topics_readers positions_load(struct group *group, struct cell_call *call)
 {
@@ -63,6 +64,7 @@ static struct topics_readers positions_load(struct group *group, struct cell_cal
 	if (strcmp(stored.log, local->log.kind) != 0)
 		return fresh;
 	fresh.log = stored.log;
+	fresh.since_ms = stored.since_ms;
 	for (size_t i = 0; i < stored.n_positions; i++)
 		if (is_behind(group, call, stored.positions[i].offset))
 			(void)cell_append(call, fresh.n_positions, fresh.positions,
@@ -98,13 +100,17 @@ static int positions_save(struct group *group, struct cell_call *call)
 static void position_restore(struct reader *reader, struct cell_call *call,
 			     const struct topics_readers *stored)
 {
+	const bool has_moved = strcmp(stored->log, reader->group->log->kind) != 0;
+
+	reader->is_resumed = has_moved;
 	for (size_t i = 0; i < stored->n_positions; i++) {
 		const struct topics_readers_position *position = &stored->positions[i];
 
 		if (position->instance != reader->instance ||
 		    position->partition != reader->partition)
 			continue;
-		if (strcmp(stored->log, reader->group->log->kind) == 0) {
+		if (!has_moved) {
+			reader->is_resumed = true;
 			reader->next = position->offset;
 			return;
 		}
@@ -229,8 +235,7 @@ static void readers_stop(struct group *group)
 
 /* ---- the supervisor ---- */
 
-static void review(struct group *group, struct cell_call *call,
-		   const struct topics_readers *stored)
+static void review(struct group *group, struct cell_call *call, struct topics_readers *stored)
 {
 	struct broadcast *it = &group->broadcast;
 	const uint64_t n_changes = it->n_changes;
@@ -239,6 +244,8 @@ static void review(struct group *group, struct cell_call *call,
 		(void)cell_sleep_ms(call, RETRY_MS);
 		return;
 	}
+	/* Later instances are new. */
+	*stored = (struct topics_readers){ .log = group->log->kind };
 	it->n_reviewed = n_changes;
 	it->needs_saving = true;
 }
@@ -277,7 +284,7 @@ static int leave(struct cell_call *call, void *userdata)
 
 void broadcast_run(struct group *group, struct cell_call *call)
 {
-	const struct topics_readers stored = positions_load(group, call);
+	struct topics_readers stored = positions_load(group, call);
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct broadcast *it = &group->broadcast;
 
@@ -318,8 +325,7 @@ static bool has_caught_up(struct group *group, struct cell_call *call)
 	if (broadcast_is_starting(group))
 		return false;
 	list_walk(reader, &group->broadcast.readers, struct reader, node)
-		if (group->log == &group->self->local.log &&
-		    is_behind(group, call, reader->next))
+		if (is_behind(group, call, reader->next))
 			return false;
 	return true;
 }
@@ -329,9 +335,10 @@ void broadcast_await(struct group *group, struct cell_call *call)
 	const uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + CATCH_UP_MS;
 	const struct cell_arena_mark mark = cell_mark(call);
 
-	while (group->is_supervised && group->declared.settings->broadcast &&
-	       !has_caught_up(group, call) && clock_ms(CLOCK_MONOTONIC) < until_ms &&
-	       cell_sleep_ms(call, LOOK_MS) == 0)
+	if (!group->declared.settings->broadcast || group->log != &group->self->local.log)
+		return;
+	while (group->is_supervised && !has_caught_up(group, call) &&
+	       clock_ms(CLOCK_MONOTONIC) < until_ms && cell_sleep_ms(call, LOOK_MS) == 0)
 		cell_rewind(call, mark);
 }
 

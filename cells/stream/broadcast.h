@@ -13,7 +13,7 @@ struct group;
 struct broadcast {
 	bool is_running;
 	struct list readers;
-	int64_t since_ms; /* when it began to read this log, or a test last came or went */
+	int64_t since_ms;               /* when it began, or a test last came or went */
 	uint64_t n_changes, n_reviewed; /* calls of broadcast_review() */
 	bool needs_saving;
 	struct cell_event changed; /* wakes the supervisor */
@@ -27,8 +27,8 @@ void broadcast_review(struct group *group);
 /* A test has come or gone: go on with the messages from now on. Never waits. */
 void broadcast_restart(struct group *group);
 /*
- * For a move: wait some seconds until the instances read the group's log, and have had all
- * that only the own store delivers. Other kinds of groups do not wait.
+ * Before GROUP leaves the own store: wait some seconds until the instances have had all that
+ * only this store delivers. Other kinds of groups do not wait.
  */
 void broadcast_await(struct group *group, struct cell_call *call);
 

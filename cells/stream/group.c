@@ -285,7 +285,7 @@ static int target_find(struct group *group, struct cell_call *call,
 	if (r < 0)
 		return r;
 	if (in->to == STREAM_SEEKING_TO_TIME)
-		r = log->ops->find(log, call, topic, partition, in->time_ms, &offset);
+		r = move_find(group->self, call, log, topic, partition, in->time_ms, &offset);
 	else if (in->to == STREAM_SEEKING_TO_START)
 		offset = bounds.first;
 	else if (in->to != STREAM_SEEKING_TO_OFFSET)

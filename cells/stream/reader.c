@@ -91,7 +91,12 @@ static int reader_open(struct reader *reader, struct cell_call *call)
 	if (r < 0)
 		return r;
 	reader->generation = log->generation;
-	r = log->ops->find(log, call, topic, reader->partition, reader->since_ms, &first);
+	if (reader->is_resumed)
+		r = move_find(reader->group->self, call, log, topic, reader->partition,
+			      reader->since_ms, &first);
+	else
+		r = log->ops->find(log, call, topic, reader->partition, reader->since_ms,
+				   &first);
 	if (r < 0)
 		return r;
 	if (reader->next < first || reader->next > bounds.end)

@@ -11,6 +11,7 @@ struct reader {
 	int64_t since_ms;    /* it skips older messages when it opens */
 	uint64_t next;       /* the offset */
 	unsigned generation; /* of the log */
+	bool is_resumed;     /* a move or a restart has interrupted the instance's messages */
 	bool is_open, is_stopping;
 	struct cell_call *task;    /* NULL until it runs */
 	struct cell_error trouble; /* why it does not advance */

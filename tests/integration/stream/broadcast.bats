@@ -163,6 +163,23 @@ page_open_local() {
 	is_healthy
 }
 
+@test "an instance gets what a node publishes that has moved earlier" {
+	mesh_start 2 'replicas = *'
+	consensus_start 2
+	for n in 2 1; do mesh_on $n cell call stream declare '{"name": "lines"}'; done
+	mesh_on 2 say elsewhere
+	mesh_on 1 say early
+	mesh_on 1 build chat
+	mesh_on 1 page_open one
+	mesh_on 1 say slow{1..6}
+	mesh_begin 2 cell stream replicate lines
+	until_so 60 eval "mesh_on 2 cell logs stream | grep topic_moved"
+	mesh_on 2 say far
+	mesh_await "$begun"
+	mesh_on 2 say last
+	page_has one 'hi slow1 slow2 slow3 slow4 slow5 slow6 far last'
+}
+
 @test "health tells of an instance that a move has left behind" {
 	page_open_local
 	say slow{1..100}

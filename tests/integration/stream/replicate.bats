@@ -79,6 +79,22 @@ cluster_start() {
 	until_so 60 prints 20 mesh_on 1 count_handled
 }
 
+@test "a seek to a time skips no message after two nodes have moved theirs" {
+	cluster_start 2 2 'replicas = *'
+	build shop
+	build billing
+	for n in 1 2; do mesh_on $n cell -q run "$dir/shop/shop.cell"; done
+	mesh_on 1 cell -q run "$dir/billing/billing.cell"
+	mesh_on 2 place 11 9 1
+	since=$(($(date +%s) + 1))
+	until_so 5 eval '[ "$(date +%s)" -gt $since ]'
+	mesh_on 1 place 1 2 1
+	mesh_on 1 cell stream replicate orders
+	until_so 60 prints "1 2 11 12 13 14 15 16 17 18 19" mesh_on 1 handled
+	mesh_on 1 cell stream seek orders billing "$(date -ud "@$since" +%FT%TZ)"
+	until_so 30 eval '[[ $(mesh_on 1 handled) == *" 19 1 2"* ]]'
+}
+
 @test "a move that is killed goes on, and no message overtakes it" {
 	cluster_start 3 3 'replicas = *'
 	cell call stream declare '{"name": "orders"}'
