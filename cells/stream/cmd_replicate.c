@@ -21,7 +21,8 @@ static void warn_of_absent(struct command *command, const struct nucleus_node_li
 		if (mesh->nodes[i].state != NUCLEUS_NODE_STATE_ALIVE)
 			command_note(command,
 				     "warning: %s is down; when it returns, it moves its "
-				     "messages, or its health says why not",
+				     "messages, or its health says why not. If the topic is "
+				     "declared as local, you must run this command there",
 				     mesh->nodes[i].name);
 }
 
