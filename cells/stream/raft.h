@@ -23,8 +23,8 @@ struct raft {
 	struct follower follower;
 	bool is_ready;
 	uint64_t ready_ms; /* since when; monotonic */
-	bool is_foreign; /* the copy is of another log, as after a restore */
-	uint64_t stored; /* the last entry that the copy has */
+	bool is_foreign;   /* the copy is of another log, as after a restore */
+	uint64_t stored;   /* the last entry that the copy has */
 	struct {
 		struct task_lock looking;
 		uint64_t looked_ms;

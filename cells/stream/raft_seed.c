@@ -79,12 +79,13 @@ static int log_is_empty(struct raft *raft, struct cell_call *call)
 	return r ?: cell_refuse(call, CELL_UNAVAILABLE, "consensus has stopped");
 }
 
-static bool is_newer(const struct topics_candidate *offer,
-		     const struct topics_candidate *other)
+/* Positive if OFFER is newer than OTHER, and 0 if they are equal. */
+static int offer_compare(const struct topics_candidate *offer,
+			 const struct topics_candidate *other)
 {
 	if (offer->messages != other->messages)
-		return offer->messages > other->messages;
-	return offer->index > other->index;
+		return offer->messages > other->messages ? 1 : -1;
+	return (offer->index > other->index) - (offer->index < other->index);
 }
 
 /* The members' nodes are in PLACE. `seed` stays NULL if none has a copy. */
@@ -107,7 +108,11 @@ static int newest_find(struct raft *raft, struct cell_call *call,
 		/* An earlier release proposes its own copy. */
 		if (r < 0 && r != CELL_UNIMPLEMENTED)
 			silent = node;
-		if (r < 0 || !is_newer(&offer, &newest))
+		if (r < 0 || !offer.incarnation)
+			continue;
+		/* Of equal copies, all members choose the one whose node sorts first. */
+		if (ret_seed->seed &&
+		    (offer_compare(&offer, &newest) ?: strcmp(ret_seed->seed, node)) < 0)
 			continue;
 		newest = offer;
 		*ret_seed = (struct topics_entry){ .seed = node,

@@ -1,10 +1,13 @@
 #include "reader.h"
 
+#include "raft.h"
+
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define READ_RECORDS 256
 #define READ_BYTES   ((size_t)1 << 20)
@@ -79,6 +82,22 @@ static int record_deliver(struct reader *reader, struct cell_call *call,
 	return CELL_CANCELLED;
 }
 
+/* If the log is replaced, the reader must not go back to the instance's start. */
+static int since_restore(struct reader *reader, struct cell_call *call)
+{
+	const struct log_range range = { .topic = reader->group->topic->name,
+					 .partition = reader->partition,
+					 .from = reader->next - 1,
+					 .max = 1 };
+	struct log *log = reader->group->log;
+	struct log_batch batch;
+	const int r = log->ops->read(log, call, &range, &batch);
+
+	if (r == 0 && batch.n && batch.records->offset == range.from)
+		reader->since_ms = MAX(reader->since_ms, batch.records->time_ms + 1);
+	return r;
+}
+
 /* A stored `next` counts only if it can be this instance's, in this log. */
 static int reader_open(struct reader *reader, struct cell_call *call)
 {
@@ -101,8 +120,10 @@ static int reader_open(struct reader *reader, struct cell_call *call)
 		return r;
 	if (reader->next < first || reader->next > bounds.end)
 		reader->next = first;
-	reader->is_open = true;
-	return 0;
+	if (reader->next > first && log == &reader->group->self->raft->copy.log)
+		r = since_restore(reader, call);
+	reader->is_open = r == 0;
+	return r;
 }
 
 static void position_set(struct reader *reader, uint64_t offset)

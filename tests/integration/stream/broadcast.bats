@@ -180,6 +180,24 @@ page_open_local() {
 	page_has one 'hi slow1 slow2 slow3 slow4 slow5 slow6 far last'
 }
 
+@test "a restart of stream and a new log after it repeat no line" {
+	mesh_start 2
+	consensus_start 2
+	cell call stream declare '{"name": "lines", "settings": {"isReplicated": true}}'
+	build chat
+	page_open one
+	say a b
+	page_has one 'hi a b'
+	cell -q retire stream
+	until_so 60 prints 'active 0' lag '"\(.state) \(.lag)"'
+	# This brings node 1 up to date, and so its copy begins the next log.
+	mesh_on 1 cell stream tail lines
+	cell -q consensus drop "$(consensus_log 2 stream .log)"
+	until_so 60 test -d "$CELL_STATEDIR/stream/raft.old"
+	until_so 60 say c
+	page_has one 'hi a b c'
+}
+
 @test "health tells of an instance that a move has left behind" {
 	page_open_local
 	say slow{1..100}
