@@ -57,13 +57,14 @@ is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$1"/task/*/status; }
 	smtp=${smtp_url#*//} cell_start
 	smtp_use
 	read -r _ key <users
-	for n in 1 2 3; do buy $n; done
+	# The lead follows the server that runs the jobs only after 512 commits.
+	for n in {1..30}; do buy "$n"; done
 
 	all=$(n_entries .) entries=$(n_entries '(celldb|stream)') barriers=$(n_barriers)
 	writes_trace
-	for n in 4 5 6 7 8 9; do buy $n; done
+	for n in {31..36}; do buy "$n"; done
 	barriers=$(($(n_barriers) - barriers))
-	until_so 60 prints '9 9 9 9' cell_books
+	until_so 60 prints '36 36 36 36' cell_books
 	# A new file of the log is filled with zeros, 256 KiB at a time, and synced once.
 	syncs=$(grep -E '/(log|raft/.*journal)\.[0-9]+>' writes | grep -vc ', 262144, [0-9]')
 	entries=$(($(n_entries '(celldb|stream)') - entries)) all=$(($(n_entries .) - all))
