@@ -83,6 +83,16 @@ static bool is_from_leader(const struct kv_cluster_status *status)
 	return false;
 }
 
+/* A new leader may still count the lost one as heard, although that has never answered it. */
+static bool is_settled(const struct kv_cluster_status *status)
+{
+	for (size_t i = 0; i < status->n_members; i++)
+		if (status->members[i].votes && status->members[i].answers &&
+		    !status->members[i].match)
+			return false;
+	return is_from_leader(status);
+}
+
 /*
  * A follower that cannot reach its leader tells whom it has heard itself. That is the lost
  * leader, and seldom another follower. So wait for the next leader's list.
@@ -95,7 +105,7 @@ static int status_read(struct cell_call *call, struct kv_cluster_status *status)
 		int err = kv_cluster_status(cell_within_ms(call, ASK_MS),
 					    &(struct kv_status_request){ 0 }, status);
 
-		if (err || !status->n_members || is_from_leader(status) ||
+		if (err || !status->n_members || is_settled(status) ||
 		    clock_ms(CLOCK_MONOTONIC) >= until_ms)
 			return err;
 		err = cell_sleep_ms(call, ELECTION_PAUSE_MS);
