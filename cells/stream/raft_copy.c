@@ -492,7 +492,11 @@ static bool check_room(struct follower *follower)
 
 static void on_stop(struct follower *follower)
 {
-	raft_of(follower)->is_ready = false;
+	struct raft *raft = raft_of(follower);
+
+	raft->is_ready = false;
+	/* A log of another cluster may get the same number. */
+	raft->offer.log = 0;
 }
 
 /* Calls on this node fail meanwhile, so even a short interruption shows in the health. */
