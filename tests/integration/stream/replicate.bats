@@ -258,9 +258,9 @@ deploy_and_empty() {
 	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-queued.tar.gz"
 	cell -q deploy consensus
 	until_so 60 prints 'early a queued' eval "cell stream tail lines --json | jq -r .value.text | xargs"
-	cell call stream tail '{"topic": "lines", "last": 3}' >records
-	[ "$(grep -o cell-moved-from records | wc -l)" = 3 ]
-	[ "$(grep -o cell-queued-on records | wc -l)" = 1 ]
+	run -0 cell call stream tail '{"topic": "lines", "last": 3}'
+	[ "$(grep -c cell-moved-from <<<"$output")" = 3 ]
+	[ "$(grep -c cell-queued-on <<<"$output")" = 1 ]
 }
 
 @test "a node gives its messages only to nodes that it trusts, and a local topic stays" {
