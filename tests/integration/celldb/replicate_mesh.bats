@@ -225,8 +225,10 @@ alone() {
 @test "a copy whose cluster is gone is a source of rows, and an old copy is no trouble" {
 	compile_setup
 	cd "$BATS_TEST_TMPDIR"
-	alone 1
+	mesh_up 1 "replicas = *"
+	# A celldb that has started earlier notices the cluster only after a while.
 	consensus_start 1
+	mesh_on 1 cell -q run celldb
 	build staff "$RAFT" staff
 	mesh_on 1 ./staff
 	db_on 1 put person id=1 name=Ada word=hush
