@@ -115,9 +115,21 @@ refused() {
 	C
 }
 
+have_queued() {
+	for model in fraud lookup classifier moment; do
+		[ "$(loaded "$model" .batching)" != untested ] || return 1
+	done
+	[ "$(loaded fraud '.runs < .calls')" = true ]
+}
+
 @test "calls run in batches, unless their rows would mix" {
 	runtime_needed
-	./suite lone shapes crowds lookups
+	./suite lone shapes
+	# Calls share a run only if they queue up. On a busy machine, a whole crowd may not.
+	for _ in {1..20}; do
+		./suite crowds lookups
+		if have_queued; then break; fi
+	done
 	cell ml list
 	[ "$(cell ml show --json fraud | jq -r '.models[].name')" = fraud ]
 	[ "$(loaded fraud '.batching == "on" and .runs < .calls')" = true ]
