@@ -207,6 +207,10 @@ int cmd_reset(struct command *command, const struct options *options)
 	command_note(command,
 		     "%s joins as a new member; to watch that, run: cell consensus members",
 		     repair.node.node);
+	command_note(
+		command,
+		"if this node was killed, its old copies of tables and topics may lack the "
+		"last seconds of its old log");
 	return 0;
 }
 

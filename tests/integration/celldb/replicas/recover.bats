@@ -39,7 +39,7 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 
 	for i in 2 3; do
 		replicas_revive $i node
-		until_so 30 consensus_on $i reset
+		[[ $(until_so 30 eval "mesh_on $i cell consensus reset 2>&1") == *'may lack the last seconds'* ]]
 	done
 	consensus_wait 3
 	until_so 60 has_copies 1 15
