@@ -4,6 +4,7 @@
 #include "record.h"
 
 #include <cell/cell.h>
+#include <cell/internal/stream_overview.h>
 #include <string.h>
 
 static bool is_down(const struct nucleus_node_list *mesh, const char *node)
@@ -19,11 +20,34 @@ static void warn_of_absent(struct command *command, const struct nucleus_node_li
 {
 	for (size_t i = 0; i < mesh->n_nodes; i++)
 		if (mesh->nodes[i].state != NUCLEUS_NODE_STATE_ALIVE)
-			command_note(command,
-				     "warning: %s is down; when it returns, it moves its "
-				     "messages, or its health says why not. If the topic is "
-				     "declared as local, you must run this command there",
-				     mesh->nodes[i].name);
+			command_note(
+				command,
+				"warning: %s is down; when it returns, it moves its "
+				"messages, or its health says why not. If only that node "
+				"has the topic as local, run this command there",
+				mesh->nodes[i].name);
+}
+
+/* A node that has a topic as local follows only this command, and not the mesh. */
+static int local_check(struct command *command, struct cell_call *call,
+		       const struct nucleus_node_list *mesh, const char *topic)
+{
+	const char *absent = NULL;
+	struct stream_overview overview;
+	int r;
+
+	for (size_t i = 0; !absent && i < mesh->n_nodes; i++)
+		if (mesh->nodes[i].state != NUCLEUS_NODE_STATE_ALIVE)
+			absent = mesh->nodes[i].name;
+	if (!absent)
+		return 0;
+	r = stream_survey(call, &overview);
+	if (r < 0 || !overview_is_local(&overview, topic))
+		return r;
+	return command_fail(command, CELL_UNAVAILABLE,
+			    "%s is down, and would keep its own topic %s, which is local; "
+			    "start that node, or remove it from the mesh",
+			    absent, topic);
 }
 
 static json_t *moves_json(const struct stream_move_list *list)
@@ -47,13 +71,17 @@ int replicate(struct command *command, struct cell_call *call, const struct stre
 	struct stream_move_list list;
 	int r = topic_name_check(name->topic, cell_error_slot(call));
 
+	if (r < 0)
+		return r;
+	(void)nucleus_nodes(call, &mesh);
+	r = local_check(command, call, &mesh, name->topic);
 	if (r == 0)
 		r = stream_replicate(call, name, &list);
 	if (r == 0 && command->is_json)
 		r = command_json(command, moves_json(&list));
 	if (r < 0)
 		return r;
-	(void)nucleus_nodes(call, &mesh);
+	(void)nucleus_nodes(call, &mesh); /* a move takes time */
 	for (const struct stream_move *it = list.moves; it < list.moves + list.n_moves;
 	     it++) {
 		if (is_down(&mesh, it->node))

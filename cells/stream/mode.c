@@ -168,7 +168,8 @@ int mode_keep(struct stream *self, struct cell_call *call, const struct topic *o
 		return 0;
 	if (wanted->is_local && self->is_alone)
 		return 0;
-	if (wanted->is_local)
+	/* A release is declared again every few seconds. Its build has warned. */
+	if (wanted->is_local && !how->release)
 		how->warning =
 			SAY(call, "topic %s stays replicated; a local one needs another name",
 			    old->present_name);
@@ -263,6 +264,9 @@ static int move_report(struct stream *self, struct cell_call *call, const char *
 	*out = (struct stream_move){ .node = self->node,
 				     .messages = topic->move.n_messages,
 				     .dead = topic->move.n_dead };
+	/* The next command must not report them again. */
+	if (r == 0 && !topic->move.is_running)
+		topic->move.n_messages = topic->move.n_dead = 0;
 	return r;
 }
 

@@ -237,6 +237,29 @@ deploy_and_empty() {
 	until_so 60 prints "1 3" mesh_on 2 handled
 }
 
+@test "a local topic is not replicated while a node is down, and its messages count once" {
+	cluster_start 1 2 'replicas = *'
+	for n in 1 2; do
+		mesh_on $n cell call stream declare '{"name": "orders", "settings": {"isLocal": true}}'
+		mesh_on $n cell stream publish orders "{\"id\": $n}"
+	done
+	mesh_down 2
+	until_so 60 mesh_sees 1 1
+	run -4 mesh_on 1 cell stream replicate orders
+	[[ $output == *"${name[2]} is down, and would keep its own"* ]]
+	[ "$(mesh_on 1 topic)" = "embedded 1" ]
+
+	mesh_again 2
+	mesh_on 2 cell -q run stream
+	until_so 60 prints 2 mesh_on 1 count_streams
+	until_so 60 mesh_sees 1 2
+	run -0 mesh_on 1 cell stream replicate orders
+	[[ $output == *"${name[2]} has moved 1 message "* ]]
+	[ "$(ids | sort | xargs)" = "1 2" ]
+	run -0 mesh_on 1 cell stream replicate orders
+	[[ $output != *"has moved"* ]]
+}
+
 # billing has handled 1 and 2 before they moved, and 3 is a dead letter. clicks is local.
 @test "a stored copy has its moved messages, and a stored topic stays local" {
 	clock_start_at 2026-12-31
