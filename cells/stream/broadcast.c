@@ -66,9 +66,10 @@ static struct topics_readers positions_load(struct group *group, struct cell_cal
 	fresh.log = stored.log;
 	fresh.since_ms = stored.since_ms;
 	for (size_t i = 0; i < stored.n_positions; i++)
-		if (is_behind(group, call, stored.positions[i].offset))
-			(void)cell_append(call, fresh.n_positions, fresh.positions,
-					  stored.positions[i]);
+		if (is_behind(group, call, stored.positions[i].offset) &&
+		    cell_append(call, fresh.n_positions, fresh.positions,
+				stored.positions[i]) < 0)
+			return stored; /* all count as behind */
 	return fresh;
 }
 
