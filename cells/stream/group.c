@@ -5,6 +5,7 @@
 #include "progress.h"
 #include "raft.h"
 #include "stream.h"
+#include "time_search.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
@@ -285,7 +286,8 @@ static int target_find(struct group *group, struct cell_call *call,
 	if (r < 0)
 		return r;
 	if (in->to == STREAM_SEEKING_TO_TIME)
-		r = move_find(group->self, call, log, topic, partition, in->time_ms, &offset);
+		r = time_search(group->self, call, log, topic, partition, in->time_ms,
+				&offset);
 	else if (in->to == STREAM_SEEKING_TO_START)
 		offset = bounds.first;
 	else if (in->to != STREAM_SEEKING_TO_OFFSET)

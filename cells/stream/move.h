@@ -36,12 +36,6 @@ int move_check_read(struct stream *self, struct cell_call *call, const struct to
 /* How many messages of any TOPIC have yet to move. Never waits. */
 int move_count_left(struct stream *self, struct cell_call *call, const struct topic *topic,
 		    uint64_t *ret_count);
-/*
- * As `find` of LOG, but exact where moved records have brought the times out of order. It may
- * read all of those.
- */
-int move_find(struct stream *self, struct cell_call *call, struct log *log, const char *topic,
-	      uint32_t partition, int64_t time_ms, uint64_t *ret_offset);
 
 /*
  * Append to the log of any TOPIC, as in log.h. No record overtakes one that has yet to

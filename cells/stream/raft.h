@@ -38,6 +38,9 @@ struct raft {
 	/* raft_seed.c */
 	struct topics_candidate offer;
 
+	/* raft_aside.c */
+	bool has_no_lost_copy; /* as of the last look */
+
 	/* raft_guest.c */
 	bool is_guest; /* at the last guest_check() */
 	uint64_t guest_incarnation;
@@ -104,9 +107,16 @@ int seed_offer(struct raft *raft, struct cell_call *call, uint64_t log,
 	       struct topics_candidate *ret_offer);
 /*
  * If the log is empty and a member has a copy, begin the log with the newest copy.
- * CELL_UNAVAILABLE: a member that may have a newer one does not answer.
+ * CELL_UNAVAILABLE: a member that may have a newer one does not tell.
  */
 int seed_propose(struct raft *raft, struct cell_call *call);
+
+/* ---- raft_aside.c ---- */
+
+/* Close the copy and move it away, before `new_folder` or an empty copy takes its place. */
+int aside_put(struct raft *raft, struct cell_call *call);
+/* For the health: fail in OUT while such a copy has messages that the cluster lacks. */
+int aside_trouble(struct raft *raft, struct cell_error *out);
 
 /* ---- raft_copy.c ---- */
 

@@ -111,20 +111,14 @@ static int copy_replace(struct raft *raft, struct cell_call *call)
 		r = condition_wait(&raft->copy.changed, call);
 	if (r < 0)
 		return r;
-	store_close(&raft->copy.store);
 	follower_forget(&raft->follower);
 	if (raft->is_foreign) {
 		raft->copy.log.generation++;
-		cell_log(CELL_LOG_ERR, "raft", "copy_set_aside",
-			 "folder=%s reason=\"it does not fit the cluster's log\"",
-			 raft->old_folder);
-		r = path_remove(raft->old_folder, err);
-		if (r < 0)
-			return r;
-		r = path_rename(raft->folder, raft->old_folder, err);
+		r = aside_put(raft, call);
 		if (r < 0)
 			return r;
 	}
+	store_close(&raft->copy.store);
 	r = path_remove(raft->folder, err);
 	if (r == 0 && path_exists(raft->new_folder))
 		r = path_rename(raft->new_folder, raft->folder, err);
@@ -222,7 +216,8 @@ static int snapshot_install(struct follower *follower, struct cell_call *call)
 	return 0;
 }
 
-/* No command reads `old_folder`. So the copy stays until another member has sent its own. */
+/* No command reads a copy that is set aside. So the copy stays until another member has sent
+ * its own. */
 static int copy_discard(struct follower *follower, struct cell_call *call)
 {
 	const struct cell_error why = *cell_error(call);

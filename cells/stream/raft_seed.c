@@ -94,7 +94,7 @@ static int newest_find(struct raft *raft, struct cell_call *call,
 {
 	const struct topics_candidate question = { .log = raft->follower.log.log };
 	struct topics_candidate newest = { 0 };
-	const char *silent = NULL;
+	const char *silent = NULL, *remedy = NULL;
 
 	for (size_t i = 0; i < place->n_holders; i++) {
 		const char *node = place->holders[i];
@@ -105,9 +105,10 @@ static int newest_find(struct raft *raft, struct cell_call *call,
 			r = topics_fellow_offer(cell_within_ms(raft_fellow(call, node),
 							       ASK_MS),
 						&question, &offer);
-		/* An earlier release proposes its own copy. */
-		if (r < 0 && r != CELL_UNIMPLEMENTED)
+		if (r < 0) {
 			silent = node;
+			remedy = r == CELL_UNIMPLEMENTED ? "upgrade Cell" : "start stream";
+		}
 		if (r < 0 || !offer.incarnation)
 			continue;
 		/* Of equal copies, all members choose the one whose node sorts first. */
@@ -124,8 +125,8 @@ static int newest_find(struct raft *raft, struct cell_call *call,
 		return 0;
 	return cell_refuse(
 		call, CELL_UNAVAILABLE,
-		"%s may have a newer copy: start stream there, or lose it with: cell consensus remove %s",
-		silent, silent);
+		"%s may have a newer copy: %s there, or lose it with: cell consensus remove %s",
+		silent, remedy, silent);
 }
 
 static int seed_append(struct raft *raft, struct cell_call *call,

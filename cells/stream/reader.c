@@ -1,6 +1,7 @@
 #include "reader.h"
 
 #include "raft.h"
+#include "time_search.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
@@ -111,8 +112,8 @@ static int reader_open(struct reader *reader, struct cell_call *call)
 		return r;
 	reader->generation = log->generation;
 	if (reader->is_resumed)
-		r = move_find(reader->group->self, call, log, topic, reader->partition,
-			      reader->since_ms, &first);
+		r = time_search(reader->group->self, call, log, topic, reader->partition,
+				reader->since_ms, &first);
 	else
 		r = log->ops->find(log, call, topic, reader->partition, reader->since_ms,
 				   &first);

@@ -172,6 +172,8 @@ void report_health(struct cell_call *call, void *userdata)
 	struct topic *topic;
 	struct group *group;
 
+	if (aside_trouble(self->raft, &one) < 0 && !n++)
+		first = one;
 	if (self->merge.trouble.code && !n++)
 		first = self->merge.trouble;
 	topics_walk(topic, self)

@@ -392,6 +392,36 @@ int store_bounds(struct store *store, struct cell_call *call, const char *topic,
 	return r;
 }
 
+struct naming {
+	struct cell_call *call;
+	struct store_topics topics;
+};
+
+static int on_topic(void *userdata, struct cell_store_bytes rest, struct cell_store_bytes)
+{
+	struct naming *it = userdata;
+	const char *name = cell_arena_printf(cell_arena(it->call), "%.*s", (int)rest.len,
+					     (const char *)rest.at);
+
+	if (!name)
+		return no_memory(cell_error_slot(it->call), "a topic's name");
+	return cell_append(it->call, it->topics.n, it->topics.names, name);
+}
+
+int store_topics(struct store *store, struct cell_call *call, struct store_topics *ret_topics)
+{
+	const struct key from = key_of('e', NULL, "", 0);
+	struct naming naming = { .call = call };
+	READING txn = { 0 };
+	int r = read_begin(store, call, &txn);
+
+	if (r == 0)
+		r = walk(&txn, &from, from.len, on_topic, &naming, cell_error_slot(call));
+	if (r == 0)
+		*ret_topics = naming.topics;
+	return r;
+}
+
 static int on_end(void *count, struct cell_store_bytes, struct cell_store_bytes end)
 {
 	if (end.len == 8)

@@ -52,6 +52,14 @@ int store_read(struct store *store, struct cell_call *call, const struct log_ran
 	       struct log_batch *ret_batch);
 int store_bounds(struct store *store, struct cell_call *call, const char *topic,
 		 struct log_bounds *ret_bounds);
+struct store_topics {
+	const char **names;
+	size_t n;
+};
+
+/* The topics that have ever had a record, in CALL. */
+int store_topics(struct store *store, struct cell_call *call,
+		 struct store_topics *ret_topics);
 /* How many records all topics have ever had. */
 int store_count_appends(struct store *store, struct cell_call *call, uint64_t *ret_count);
 

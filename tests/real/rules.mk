@@ -149,7 +149,7 @@ check-upgrade: everything $(TEST_TOOLS)
 		TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh \
 		tests/real/upgrade_settings.bats tests/real/upgrade_servers.bats \
 		tests/real/upgrade_workflows.bats tests/real/upgrade_images.bats \
-		tests/real/upgrade_keys.bats tests/real/upgrade_custom.bats
+		tests/real/upgrade_keys.bats tests/real/upgrade_custom.bats tests/real/upgrade_topics.bats
 
 # Random changes of an application: 100 on celldb, and 30 on each other ENGINE. STEPS and SEED
 # choose others.

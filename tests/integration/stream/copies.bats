@@ -70,6 +70,7 @@ follow_advice() {
 	# shellcheck disable=SC2086 # a command
 	mesh_on "$1" $advice
 }
+lost_folder() { mesh_on "$1" cell health stream 2>&1 | grep -om1 '/[^ ]*/raft\.lost\.[0-9]*'; }
 advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus drop [0-9][0-9]*'; }
 
 @test "a damaged copy is set aside, and another member's takes its place" {
@@ -109,7 +110,7 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 	for n in 1 2; do
 		[ "$(mesh_on $n cell stream tail orders -n 99 --json | jq .value.id | head -1)" = 100 ]
 	done
-	[ -d "${home[1]}/state/stream/raft.old" ]
+	[ -d "$(lost_folder 1)" ]
 }
 
 @test "so does one that returns when the log has grown past it" {
@@ -126,7 +127,7 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 	start stream 1
 	all_have "$(end_on 3)"
 	[ "$(mesh_on 1 cell stream tail orders -n 99 --json | jq .value.id | head -1)" = 100 ]
-	[ -d "${home[1]}/state/stream/raft.old" ]
+	[ -d "$(lost_folder 1)" ]
 }
 
 @test "a log that began with a copy does not take a later copy for it" {
@@ -195,6 +196,42 @@ advice_follow_any() {
 	mesh_on 3 cell -q enable stream
 	start stream 1 2
 	all_have 2
+}
+
+# sole_copy_lose: node 3 has two messages, and returns to a new log that has three others
+sole_copy_lose() {
+	topic_start
+	publish 1 2
+	all_have 2
+	stop stream 1 2 3
+	rm -r "${home[1]}/state/stream/raft" "${home[2]}/state/stream/raft"
+	log_drop
+	start stream 1 2
+	until_so 60 publish 1 1
+	publish 1 2
+	start stream 3
+	until_so 30 mesh_on 3 health_has "the cluster lacks messages"
+}
+
+@test "health names a copy whose messages a new log lacks, until its owner removes it" {
+	sole_copy_lose
+	all_have "$(end_on 1)"
+	stop stream 3
+	start stream 3
+	rm -r "$(until_so 30 lost_folder 3)"
+	for n in 1 2 3; do until_so 30 mesh_on $n is_healthy; done
+}
+
+@test "such a copy can begin the next log" {
+	sole_copy_lose
+	folder=$(lost_folder 3)
+	stop stream 1 2 3
+	for n in 1 2 3; do mv "${home[n]}/state/stream/raft" "${home[n]}/newer"; done
+	mv "$folder" "${home[3]}/state/stream/raft"
+	log_drop
+	start stream 3 1 2
+	all_have 2
+	for n in 1 2 3; do until_so 30 mesh_on $n is_healthy; done
 }
 
 @test "copies that are all ahead of their log refuse, and the advice keeps their messages" {
