@@ -91,9 +91,6 @@ int aside_put(struct raft *raft, struct cell_call *call)
 					   raft->self->folder, clock_ms(CLOCK_REALTIME));
 	if (!folder)
 		return no_memory(err, "a folder's name");
-	/* No log has its latest entries. */
-	if (topic)
-		(void)store_flush(&raft->copy.store, call);
 	store_close(&raft->copy.store);
 	cell_log(CELL_LOG_ERR, "raft", "copy_set_aside",
 		 "folder=%s lost_topic=%s reason=\"it does not fit the cluster's log\"",
