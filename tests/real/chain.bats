@@ -439,8 +439,12 @@ catch_up() {
 @test "empty transactions take the nonces that a stored mark has, and the tables lack" {
 	mark=$CELL_STATEDIR/chain.shipped/signed/31337-${me,,}
 	until_so 60 test -e "${mark/signed/known}"
+	# A round that is under way would write its own mark.
+	cell -q disable chain
+	until_so 60 prints '' node_pids chain
 	cp "$CELL_TOP/tests/formats/chain-signed-1" "$mark"
-	queue 1
+	cell -q enable chain
+	until_so 60 queue 1
 	mining prints confirmed record_of 1
 	[ "$(record_of 1 .nonce) $(transfers)" = '3 1' ]
 	until_so 60 cell health chain
