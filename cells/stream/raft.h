@@ -39,7 +39,10 @@ struct raft {
 	struct topics_candidate offer;
 
 	/* raft_aside.c */
-	bool has_no_lost_copy; /* as of the last look */
+	struct {
+		bool is_empty; /* at the last look, no copy was there */
+		bool is_comparing, is_compared;
+	} aside;
 
 	/* raft_guest.c */
 	bool is_guest; /* at the last guest_check() */
@@ -115,6 +118,8 @@ int seed_propose(struct raft *raft, struct cell_call *call);
 
 /* Close the copy and move it away, before `new_folder` or an empty copy takes its place. */
 int aside_put(struct raft *raft, struct cell_call *call);
+/* The next copy is ready: have a task compare those with it. Never waits. */
+void aside_review(struct raft *raft);
 /* For the health: fail in OUT while such a copy has messages that the cluster lacks. */
 int aside_trouble(struct raft *raft, struct cell_error *out);
 

@@ -407,6 +407,8 @@ static int batch_take(struct follower *follower, struct cell_call *call,
 	raft->is_ready = !raft->is_foreign;
 	raft->is_guest = false;
 	raft->failure.code = 0;
+	if (raft->is_ready)
+		aside_review(raft);
 	return 0;
 }
 

@@ -110,7 +110,7 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 	for n in 1 2; do
 		[ "$(mesh_on $n cell stream tail orders -n 99 --json | jq .value.id | head -1)" = 100 ]
 	done
-	[ -d "$(lost_folder 1)" ]
+	[ -d "$(until_so 30 lost_folder 1)" ]
 }
 
 @test "so does one that returns when the log has grown past it" {
@@ -127,7 +127,7 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 	start stream 1
 	all_have "$(end_on 3)"
 	[ "$(mesh_on 1 cell stream tail orders -n 99 --json | jq .value.id | head -1)" = 100 ]
-	[ -d "$(lost_folder 1)" ]
+	[ -d "$(until_so 30 lost_folder 1)" ]
 }
 
 @test "a log that began with a copy does not take a later copy for it" {
@@ -222,11 +222,25 @@ sole_copy_lose() {
 	for n in 1 2 3; do until_so 30 mesh_on $n is_healthy; done
 }
 
-@test "such a copy can begin the next log" {
+@test "a member that is reset reports no loss" {
+	topic_start
+	publish 1 2
+	all_have 2
+	until_so 30 consensus_on 3 -q reset
+	# A node that was no member for a moment follows the log again at its next call.
+	until_so 60 eval 'end_on 3 && has_logged 3 copy_set_aside'
+	all_have 2
+	until_so 20 test -d "${home[3]}/state/stream/raft.old"
+	until_so 30 mesh_on 3 is_healthy
+}
+
+@test "a copy with lost messages can begin the next log" {
 	sole_copy_lose
 	folder=$(lost_folder 3)
 	stop stream 1 2 3
 	for n in 1 2 3; do mv "${home[n]}/state/stream/raft" "${home[n]}/newer"; done
+	# Another member may have set the same messages aside.
+	cp -a "$folder" "${home[1]}/state/stream/"
 	mv "$folder" "${home[3]}/state/stream/raft"
 	log_drop
 	start stream 3 1 2
