@@ -90,13 +90,21 @@ step_blackout() {
 	machines_power_on "${live[@]}"
 }
 
+victim_marks() { cksum <"${home[victim]}/state/gateway/history"; }
+victim_has_new_mark() { [ "$(victim_marks)" != "$1" ]; }
+victim_tells_older_state() { [[ $(mesh_on "$victim" cell health gateway 2>&1) == *'dismiss older-state'* ]]; }
+
 # The victim comes back with a disk that lacks orders which it has acknowledged.
 step_snapshot() {
 	machine_snapshot "$victim" "$images/snapshot"
 	orders_pass
+	# The gateway tells each mark before it stores the next. The others then notice the old disk.
+	for _ in 1 2; do until_so 60 victim_has_new_mark "$(victim_marks)"; done
 	machines_power_off "$victim"
 	mv "$images/snapshot" "$images/$victim"
 	fault_lasts
 	machines_power_on "$victim"
 	servers_at "${others[0]}"
+	until_so 60 victim_tells_older_state
+	mesh_on "$victim" cell gateway dismiss older-state
 }
