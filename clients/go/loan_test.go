@@ -66,7 +66,6 @@ func TestRepliesOutlastTheBuffersOfTheirCalls(t *testing.T) {
 }
 
 func TestALoanWaitsForRoomInAFullRing(t *testing.T) {
-	const calls = 300 // their replies fill the ring twice
 	var served atomic.Int32
 	reply := newText(strings.Repeat("x", 400))
 	conn := lendTo(t, func(_ context.Context, in text) (text, error) {
@@ -78,19 +77,22 @@ func TestALoanWaitsForRoomInAFullRing(t *testing.T) {
 	cl := must(conn.client(background))
 	var all []*call
 	cl.mu.Lock() // so the client reads nothing
-	for i := 0; i < calls; i++ {
+	// One call at a time: too many at once would end the loan, and no host takes it back here.
+	for server := cl.ring.peer; server.wantsRoom.Load() == 0; {
+		answered := server.tail.Load()
 		cl.slots <- struct{}{}
 		c := cl.newCallFor(background, &request{methodInfo: &plain.methodInfo})
 		cl.queueLocked(must(cl.registerLocked(c, c.frame(kindRequest, plain.hash, nil))))
 		all = append(all, c)
-	}
-	cl.ring.wakePeer()
-	for cl.ring.peer.wantsRoom.Load() == 0 {
-		runtime.Gosched()
+		cl.ring.wakePeer()
+		for server.tail.Load() == answered && server.wantsRoom.Load() == 0 {
+			runtime.Gosched()
+		}
 	}
 	cl.mu.Unlock()
 	for _, c := range all {
 		must(c.receive())
 	}
-	wantEqual(t, served.Load(), calls+1)
+	wantEqual(t, int(served.Load()), len(all)+1)
+	wantEqual(t, len(all)*len(reply.Value) > ringSize/2, true)
 }
