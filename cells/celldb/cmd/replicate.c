@@ -11,7 +11,7 @@
 
 static const struct show listing = {
 	.rows = "tables",
-	.keys = "tables(store name place rows notes is_old_copy)",
+	.keys = "tables(store name place rows notes is_old_copy is_diverged)",
 	.columns = { { .key = "place", .title = "FOLDER" },
 		     { .key = "store" },
 		     { .key = "name", .title = "TABLE" },
@@ -41,6 +41,24 @@ static void warnings_print(struct command *command, const struct move_outcome *o
 			      outcome->warnings[i]);
 }
 
+#define AFTER_A_KILL "If this node was killed, it lacks the last commits before that"
+
+static void folder_describe(struct command *command, const struct move_moved *table)
+{
+	if (table->is_old_copy) {
+		command_note(command,
+			     "%s is an old copy of a database of the cluster. " AFTER_A_KILL
+			     "; to drop it: cell db replicate --from %s --drop",
+			     table->place, table->place);
+		return;
+	}
+	if (table->is_diverged)
+		command_note(command,
+			     "%s may have commits that the cluster lacks. " AFTER_A_KILL ".",
+			     table->place);
+	advise(command, table);
+}
+
 static int leftovers_list(struct command *command)
 {
 	struct move_outcome outcome;
@@ -58,15 +76,7 @@ static int leftovers_list(struct command *command)
 
 		if (i && strcmp(table->place, table[-1].place) == 0)
 			continue;
-		if (table->is_old_copy)
-			command_note(
-				command,
-				"%s is an old copy of a database of the cluster. If this node was "
-				"killed, it lacks the last commits before that; to drop it: "
-				"cell db replicate --from %s --drop",
-				table->place, table->place);
-		else
-			advise(command, table);
+		folder_describe(command, table);
 	}
 	return r;
 }

@@ -1,6 +1,7 @@
 #include "location.h"
 
 #include "../engine/group_commit.h"
+#include "../raft/fork.h"
 #include "../raft/replica.h"
 #include "../rpc/serve.h"
 #include "../shard/shards.h"
@@ -221,7 +222,7 @@ bool location_is_damaged_copy(const struct location *folder, int status)
 	return status == CELL_DATA_LOSS && path_exists(path_below(folder, "log"));
 }
 
-int location_is_old_copy(const struct location *folder)
+int location_compare(const struct location *folder)
 {
 	struct cell_call *call = cell_within_ms(folder->call, LOCATION_ASK_MS);
 	struct replica_head ours = { 0 }, theirs = { 0 };
@@ -246,7 +247,12 @@ int location_is_old_copy(const struct location *folder)
 		r = replica_serve(replica, call, &head);
 	if (r < 0)
 		return r;
-	return theirs.origin == ours.origin && theirs.index >= ours.index;
+	if (theirs.origin != ours.origin)
+		return 0;
+	if (!fork_contains(&theirs, &ours) ||
+	    path_exists(path_below(folder, REPLICA_DIVERGED)))
+		return LOCATION_DIVERGED_COPY;
+	return LOCATION_OLD_COPY;
 }
 
 /* ---- requests ---- */

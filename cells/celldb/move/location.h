@@ -60,11 +60,12 @@ int location_set_aside(struct location *location, const char *kind);
 int location_resolve(const struct location *folder);
 /* Whether FOLDER, which failed to open with STATUS, is a damaged copy of a raft database. */
 bool location_is_damaged_copy(const struct location *folder, int status);
-/*
- * Returns 1 if FOLDER is a copy of a database that the cluster has in the same or a later
- * state. Else 0, or an error.
- */
-int location_is_old_copy(const struct location *folder);
+enum {
+	LOCATION_OLD_COPY = 1, /* the cluster has its database in the same or a later state */
+	LOCATION_DIVERGED_COPY, /* the cluster has its database, but may lack some commits */
+};
+/* Returns one of those if FOLDER is such a copy. Else 0, or an error. */
+int location_compare(const struct location *folder);
 
 /* Carry out REQUEST on one PART. It retries while the database is busy or unavailable. */
 int location_serve(const struct location *location, uint32_t part,

@@ -272,7 +272,7 @@ static void aside_report(struct mover *mover, struct cell_call *call)
 	struct health *health = &mover->modes->context->health;
 	const char **names, *first = NULL;
 	size_t n = 0, n_troubles = 0;
-	bool is_damaged = false;
+	bool is_damaged = false, is_diverged = false;
 
 	if (mover_folders(mover, call, &names, &n) < 0 ||
 	    (n == mover->n_folders && !mover->is_unsure))
@@ -289,19 +289,21 @@ static void aside_report(struct mover *mover, struct cell_call *call)
 			continue;
 		mover->n_folders++;
 		if (r == 0) {
-			r = location_is_old_copy(&folder);
+			r = location_compare(&folder);
 			mover->is_unsure |= r < 0;
 		}
-		if (r <= 0 && n_troubles++ == 0) {
+		if (r != LOCATION_OLD_COPY && n_troubles++ == 0) {
 			first = names[i];
+			is_diverged = r == LOCATION_DIVERGED_COPY;
 			is_damaged = location_is_damaged_copy(&folder, r);
 		}
 	}
 	if (is_damaged)
 		health_set(health, &mover->aside, DAMAGED_COPY, first, first);
 	else if (first)
-		health_set(health, &mover->aside,
-			   "rows that no program uses lie in %s%s; see: cell db replicate",
+		health_set(health, &mover->aside, "%s in %s%s; see: cell db replicate",
+			   is_diverged ? "the cluster may lack commits that are"
+				       : "rows that no program uses lie",
 			   first, n_troubles > 1 ? " and elsewhere" : "");
 	else
 		health_clear(health, &mover->aside);

@@ -252,6 +252,17 @@ int order_folder_open(struct location *ret, struct mover *mover, struct cell_cal
 	return transfer_settle(ret, true, &has_marks);
 }
 
+/* The tables of JOB from FIRST on are those of FOLDER. */
+static void copy_describe(struct move_job *job, const struct location *folder, size_t first)
+{
+	const int kind = location_compare(folder);
+
+	for (size_t i = first; i < job->n_moved; i++) {
+		job->moved[i].is_old_copy = kind == LOCATION_OLD_COPY;
+		job->moved[i].is_diverged = kind == LOCATION_DIVERGED_COPY;
+	}
+}
+
 int order_list(struct move_job *job)
 {
 	const char **names;
@@ -277,9 +288,8 @@ int order_list(struct move_job *job)
 				"cannot read %s (to drop it: cell db replicate --from %s --drop)",
 				names[i], names[i]);
 		r = report_all(job, tables, n_tables, names[i]);
-		if (r == 0 && location_is_old_copy(&folder) > 0)
-			while (first < job->n_moved)
-				job->moved[first++].is_old_copy = true;
+		if (r == 0)
+			copy_describe(job, &folder, first);
 	}
 	return r;
 }

@@ -5,11 +5,13 @@
  *	keys       of encrypted columns
  *	store.N    the store; a snapshot becomes store.N+1, and the highest N counts
  *	differs    the store differs from those of the majority
+ *	diverged   the log went on without some of its commits; then the folder is set aside
  *	incoming   a snapshot on its way
  */
 #include "inside.h"
 
 #include "../rpc/serve.h"
+#include "fork.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -147,7 +149,7 @@ static int store_close(struct replica *replica, struct cell_call *call)
 	return 0;
 }
 
-int copy_set_aside(struct replica *replica, struct cell_call *call)
+static int copy_set_aside(struct replica *replica, struct cell_call *call)
 {
 	char path[PATH_BYTES];
 	int r = store_close(replica, call);
@@ -163,6 +165,18 @@ int copy_set_aside(struct replica *replica, struct cell_call *call)
 		cell_log(CELL_LOG_WARN, "raft", "copy_set_aside", "database=%s folder=\"%s\"",
 			 replica->name, path);
 	return r;
+}
+
+int copy_discard(struct replica *replica, struct cell_call *call)
+{
+	char path[PATH_BYTES];
+	int r = 0;
+
+	/* A damaged copy is not open. */
+	if (replica->copy)
+		r = path_write(path_of(replica, REPLICA_DIVERGED, path), "", 0,
+			       cell_error_slot(call));
+	return r ?: copy_set_aside(replica, call);
 }
 
 enum { LOG_OTHER = 1, LOG_NONE };
@@ -284,14 +298,23 @@ int copy_leave(struct replica *replica, struct cell_call *call)
 
 int serve_position(struct database *db, struct cell_call *call, const struct request *request)
 {
+	struct replica_fork *fork = cell_arena_alloc(cell_arena(call), sizeof *fork);
+	struct cell_error *err = cell_error_slot(call);
 	struct replica_head *out = request->out;
 	struct position position;
 	const struct view *view;
-	int r = reader_view(db->reader, &view, cell_error_slot(call));
+	int r;
 
+	if (!fork)
+		return no_memory(err, "a head");
+	r = reader_view(db->reader, &view, err);
 	if (r == 0)
-		r = position_read(view->txn, &position, cell_error_slot(call));
+		r = position_read(view->txn, &position, err);
 	if (r == 0)
-		*out = (struct replica_head){ position.origin, position.index };
+		r = fork_read(view->txn, fork, err);
+	if (r == 0)
+		*out = (struct replica_head){ .origin = position.origin,
+					      .index = position.index,
+					      .fork = fork };
 	return r;
 }

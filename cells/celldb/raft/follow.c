@@ -63,7 +63,7 @@ static int own_open(struct follower *follower, struct cell_call *call)
 
 static int own_discard(struct follower *follower, struct cell_call *call)
 {
-	return copy_set_aside(replica_of_follower(follower), call);
+	return copy_discard(replica_of_follower(follower), call);
 }
 
 static uint64_t stored_index(struct follower *follower)

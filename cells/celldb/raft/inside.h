@@ -46,7 +46,9 @@ struct writer {
 	struct spool spool;       /* changes of this transaction, or parts of the leader's */
 	bool has_parts;           /* of the leader's, from its first on */
 	/* Of a lead: */
-	uint64_t lead; /* for which ENGINE was loaded */
+	uint64_t lead;      /* for which ENGINE was loaded */
+	uint64_t term;      /* of that lead */
+	bool has_committed; /* in that lead */
 	_Atomic(struct engine *) engine;
 	uint64_t last;             /* the log's last entry */
 	struct cell_bytes changes; /* that are being appended */
@@ -246,8 +248,8 @@ int copy_open(struct replica *replica, struct cell_call *call, const struct logs
 void copy_peek(struct replica *replica, struct cell_call *call);
 /* Open the store in "incoming" instead, after one rename. */
 int copy_install(struct replica *replica, struct cell_call *call);
-/* Close the copy, and move its folder to aside/. The next one begins empty. */
-int copy_set_aside(struct replica *replica, struct cell_call *call);
+/* The copy is damaged, or has left the log's history. Move it to aside/, and begin empty. */
+int copy_discard(struct replica *replica, struct cell_call *call);
 /* This node holds the log no more. The copy is removed if the log has only moved. */
 int copy_leave(struct replica *replica, struct cell_call *call);
 

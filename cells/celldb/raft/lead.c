@@ -7,6 +7,7 @@
 
 #include "../engine/shared_key.h"
 #include "burst.h"
+#include "fork.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
@@ -280,9 +281,13 @@ static int on_append(struct engine_log *log, struct engine *engine, struct cell_
 {
 	struct replica *replica = replica_of(log);
 	struct writer *writer = &replica->writer;
-	int r = spool_read(&writer->spool, &writer->changes, err);
 	uint8_t random[16];
+	int r = 0;
 
+	if (!writer->has_committed)
+		r = fork_note(&engine->txn, writer->term, writer->position.index, err);
+	if (r == 0)
+		r = spool_read(&writer->spool, &writer->changes, err);
 	cell_store_on_change(engine->store, NULL, NULL);
 	writer->has_hashes = engine->meta.has_hashes;
 	writer->has_pieces = engine->branch != NULL;
@@ -320,6 +325,7 @@ static void on_end(struct engine_log *log, struct engine *engine, bool is_commit
 	spool_reset(&writer->spool);
 	if (is_committed) {
 		writer->position = (struct position){ writer->origin, writer->last };
+		writer->has_committed = true;
 		atomic_store(&replica->stored, writer->last);
 	} else if (writer->has_appended) {
 		/* The log has it, and the store not: the follower applies it. */
@@ -330,27 +336,31 @@ static void on_end(struct engine_log *log, struct engine *engine, bool is_commit
 
 /* ---- taking the lead ---- */
 
-/* JOB->in is a Position: the number of the lead, and the log's last entry. */
+/* JOB->in is a Proposal: the number of the lead, its term, and the log's last entry. */
 static int run_take(struct engine *engine, struct job *job)
 {
 	struct writer *writer = &replica_of(engine->options.log)->writer;
-	const struct logs_position *in = job->in;
+	const struct logs_proposal *in = job->in;
 
 	spool_reset(&writer->spool);
 	writer->has_parts = false;
 	writer->engine = engine;
 	writer->lead = in->log;
-	writer->last = in->index;
+	writer->term = in->term;
+	writer->has_committed = false;
+	writer->last = in->previous;
 	return engine_reload(engine, &job->err);
 }
 
 static int engine_take(struct replica *replica, struct cell_call *call, uint64_t lead,
-		       uint64_t last)
+		       const struct logs_leadership *leadership)
 {
+	const struct logs_proposal in = { .log = lead,
+					  .term = leadership->term,
+					  .previous = leadership->last };
 	cell_cleanup(database_unrefp) struct database *db = database_ref(replica->copy);
 	cell_cleanup(job_freep) struct job *job = NULL;
-	int r = job_new(&job, call, run_take, &logs_position_type,
-			&(struct logs_position){ lead, last }, 0);
+	int r = job_new(&job, call, run_take, &logs_proposal_type, &in, 0);
 
 	if (r < 0)
 		return r;
@@ -379,7 +389,7 @@ static int try_lead(struct replica *replica, struct cell_call *call)
 	    replica->follower.applied != leadership.last)
 		return r;
 	replica->is_loading = true;
-	r = engine_take(replica, call, lead, leadership.last);
+	r = engine_take(replica, call, lead, &leadership);
 	replica->is_loading = false;
 	if (r < 0 || replica->n_leads != lead)
 		return r;

@@ -12,6 +12,8 @@
 #include <upkeep.cell.h>
 
 #define REPLICA_RAFT "raft"
+/* A file in a copy's folder: see copy.c. */
+#define REPLICA_DIVERGED "diverged"
 /* Of a shard. All members of the cluster have a copy of "raft". */
 #define REPLICA_SHARD_COPIES 3
 

@@ -60,6 +60,12 @@ void layout_audit(struct layout_key *key)
 	put(key, 'A', 1);
 }
 
+void layout_fork(struct layout_key *key)
+{
+	begin(key, 'C');
+	put(key, 'F', 1);
+}
+
 void layout_horizon(struct layout_key *key)
 {
 	begin(key, 'C');
@@ -94,7 +100,7 @@ bool layout_is_of_log(struct cell_store_bytes key)
 
 	if (key.len && at[0] == 'Q')
 		return true;
-	return key.len == 2 && at[0] == 'C' && memchr("XKA", at[1], 3);
+	return key.len == 2 && at[0] == 'C' && memchr("XKAF", at[1], 4);
 }
 
 bool layout_is_of_catalog(struct cell_store_bytes key)

@@ -8,6 +8,7 @@
  *	C X                          of a raft database: its place in the log (raft/entry.h)
  *	C K                          the name of its key (engine/shared_key.h)
  *	C A                          its last audit (raft/audit.c)
+ *	C F                          its last recovery (raft/fork.h)
  *	C B                          the stamp of the backfills: engine/backfill.h
  *	C H                          how far the log of changes reaches: horizon.h
  *	B table index                an index that is not in use: struct record_backfill
@@ -51,6 +52,7 @@ void layout_meta(struct layout_key *key);
 void layout_position(struct layout_key *key);
 void layout_shared_key(struct layout_key *key);
 void layout_audit(struct layout_key *key);
+void layout_fork(struct layout_key *key);
 void layout_pieces(struct layout_key *key);
 void layout_piece(struct layout_key *key, uint64_t index, uint32_t n);
 /* Whether KEY is one of these, which mean nothing without the database's log. */

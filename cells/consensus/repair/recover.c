@@ -21,7 +21,10 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* The lost members may have had later terms, which owners of logs use as fences. */
+/*
+ * The lost members may have had later terms, which owners of logs use as fences. Owners also
+ * tell a recovery by this leap: see logs.proto.
+ */
 #define TERM_LEAP   1000000
 #define PIECE_BYTES ((size_t)128 << 10)
 /* The store writes after so many entries, which bounds its memory. */

@@ -53,7 +53,11 @@ serves_alone() {
 	mesh_on 1 cell -q enable consensus
 	until_so 30 has_aside 1
 	until_so 30 has_deposits 1 10
-	mesh_on 1 ./teller deposit 200 1 >/dev/null
+	# The log passes the copy's last index, but with other entries.
+	mesh_on 1 ./teller deposit 200 30 >/dev/null
+	replicas_kill 1 celldb
+	replicas_revive 1 celldb
+	until_so 30 eval 'mesh_on 1 cell health celldb | grep "may lack commits that are in aside/raft"'
 }
 
 @test "a watch on a node without a copy outlives a leader that dies, and one that hangs" {

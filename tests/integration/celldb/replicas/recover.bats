@@ -18,6 +18,7 @@ cards_on() { db_on "$1" scan card --json | jq -r .pin | xargs; }
 has_cards() { [ "$(cards_on "$1" 2>/dev/null)" = "$2" ]; }
 has_boxes() { [ "$(db_on "$1" count box 2>/dev/null)" = "$2" ]; }
 is_placed() { consensus_on 1 logs --json | jq -e '.logs | length == 5 and all(.is_moving | not)'; }
+is_unwell() { [[ $(mesh_on "$1" cell health celldb 2>&1) == *"$2"* ]]; }
 has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]; }
 
 @test "one copy makes a new cluster, and an old member that was ahead takes its rows" {
@@ -48,12 +49,23 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 	[[ $(db_on 2 replicate 2>&1) == *'If this node was killed, it lacks the last commits'* ]]
 	# A new copy has its rows before it has its vote.
 	until_so 30 is_placed
+
+	# The log soon passes the copy's last index, but with other entries.
+	for pin in {1..40} new; do db_on 1 -q put card id=3 pin="$pin" >/dev/null; done
+	replicas_kill 2 celldb
+	replicas_revive 2 celldb
+	until_so 30 is_unwell 2 "the cluster may lack commits that are in aside/raft."
+	folder=$(db_on 2 replicate 2>/dev/null | grep -om1 '^aside/raft[.0-9]*')
+	until_so 30 db_on 2 replicate --from "$folder" --add
+	has_cards 1 "opensesame lost new"
+	# The shards had nothing new.
+	[ "$(db_on 2 replicate --json | jq -c '[.tables[].is_old_copy] | unique')" = '[true]' ]
+	until_so 30 mesh_on 2 cell -q health celldb
+
 	mesh_kill 1
-	until_so 30 has_cards 3 "opensesame new"
+	until_so 30 has_cards 3 "opensesame lost new"
 	until_so 30 has_boxes 3 30
 }
-
-is_unwell() { [[ $(mesh_on "$1" cell health celldb 2>&1) == *"$2"* ]]; }
 
 @test "a shard that the survivor lacks is not taken for empty, and a backup brings it back" {
 	replicas_start 4 4
