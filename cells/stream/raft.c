@@ -420,7 +420,7 @@ static int sync_once(struct raft *raft, struct cell_call *call)
 		if (learned < 0)
 			r = learned;
 	}
-	return r;
+	return r ?: aside_review_own(raft, call);
 }
 
 static void sync_task(struct cell_call *call, void *userdata)
@@ -525,17 +525,9 @@ static int records_read(struct log *log, struct cell_call *call,
 static int bounds(struct log *log, struct cell_call *call, const char *topic,
 		  uint32_t partition, struct log_bounds *ret_bounds)
 {
-	struct topics_answer answer;
-	int r;
-
-	if (!guest_check(raft_of(log), call))
-		return embedded_ops.bounds(log, call, topic, partition, ret_bounds);
-	r = guest_ask(raft_of(log), call, &(struct topics_question){ .topic = topic },
-		      &answer);
-	if (r == 0)
-		*ret_bounds =
-			(struct log_bounds){ .first = answer.first, .end = answer.next };
-	return r;
+	if (guest_check(raft_of(log), call))
+		return guest_bounds(raft_of(log), call, topic, ret_bounds);
+	return embedded_ops.bounds(log, call, topic, partition, ret_bounds);
 }
 
 static int find(struct log *log, struct cell_call *call, const char *topic,

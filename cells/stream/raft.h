@@ -42,6 +42,11 @@ struct raft {
 	struct {
 		bool is_empty; /* at the last look, no copy was there */
 		bool is_comparing, is_compared;
+		enum {
+			OWN_NOT_COMPARED,
+			OWN_NOT_NEEDED,
+			OWN_HAS_MORE
+		} own; /* a guest's copy */
 	} aside;
 
 	/* raft_guest.c */
@@ -92,6 +97,8 @@ int guest_ask(struct raft *raft, struct cell_call *call,
 	      const struct topics_question *question, struct topics_answer *ret_answer);
 int guest_answer(struct raft *raft, struct cell_call *call, const struct topics_question *in,
 		 struct topics_answer *out);
+int guest_bounds(struct raft *raft, struct cell_call *call, const char *topic,
+		 struct log_bounds *ret_bounds);
 int guest_read(struct raft *raft, struct cell_call *call, const struct log_range *range,
 	       struct log_batch *ret_batch);
 /* As those of a store: from the copy, or as a guest from the leader. */
@@ -120,6 +127,8 @@ int seed_propose(struct raft *raft, struct cell_call *call);
 int aside_put(struct raft *raft, struct cell_call *call);
 /* The next copy is ready: have a task compare those with it. Never waits. */
 void aside_review(struct raft *raft);
+/* On a guest: compare the copy that it had as a member with the cluster's, once. Waits. */
+int aside_review_own(struct raft *raft, struct cell_call *call);
 /* For the health: fail in OUT while such a copy has messages that the cluster lacks. */
 int aside_trouble(struct raft *raft, struct cell_error *out);
 

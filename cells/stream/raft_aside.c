@@ -2,6 +2,9 @@
  * A copy that does not fit the cluster's log is set aside, in a folder of its own. When the
  * next copy has caught up, the two are compared. Mostly the cluster has all messages, and the
  * folder becomes `old_folder`. Else the health fails until the owner has removed it.
+ *
+ * A former member gets no next copy. It asks the leader, and leaves its copy in place: it may
+ * become a member again, and begin a new log with it.
  */
 #include "raft.h"
 
@@ -42,59 +45,89 @@ int aside_put(struct raft *raft, struct cell_call *call)
 
 /* ---- comparing ---- */
 
-/* NULL if STORE has no such record, or cannot be read. */
-static const struct stream_record *record_at(struct store *store, struct cell_call *call,
-					     const char *topic, uint64_t offset)
+static struct log_range range_of_one(const char *topic, uint64_t offset)
 {
-	const struct log_range range = {
-		.topic = topic, .from = offset, .max = 1, .max_bytes = 1
-	};
+	return (struct log_range){ .topic = topic, .from = offset, .max = 1, .max_bytes = 1 };
+}
+
+/* *RET is NULL if the topic is empty. The record lives in CALL. */
+static int last_record_read(struct store *store, struct cell_call *call, const char *topic,
+			    const struct stream_record **ret)
+{
+	struct log_bounds bounds;
+	struct log_range range;
 	struct log_batch batch;
+	int r = store_bounds(store, call, topic, &bounds);
 
-	if (store_read(store, call, &range, &batch) < 0 || !batch.n ||
-	    batch.records->offset != offset)
-		return NULL;
-	return batch.records;
+	*ret = NULL;
+	if (r < 0 || bounds.first == bounds.end)
+		return r;
+	range = range_of_one(topic, bounds.end - 1);
+	r = store_read(store, call, &range, &batch);
+	if (r < 0)
+		return r;
+	if (!batch.n)
+		return cell_refuse(call, CELL_DATA_LOSS, "%s lacks its last message", topic);
+	*ret = batch.records;
+	return 0;
 }
 
-/* Two histories that have the same record also agree on all before it. */
-static bool topic_is_lost(struct store *old, struct store *next, struct cell_call *call,
-			  const char *topic)
+static bool record_is_same(const struct stream_record *a, const struct stream_record *b)
 {
-	const struct stream_record *last, *other;
-	struct log_bounds ours, theirs;
+	return a->offset == b->offset && a->time_ms == b->time_ms &&
+	       a->n_value == b->n_value &&
+	       (!a->n_value || memcmp(a->value, b->value, a->n_value) == 0);
+}
 
-	if (store_bounds(old, call, topic, &ours) < 0 ||
-	    store_bounds(next, call, topic, &theirs) < 0)
-		return true;
+/*
+ * CELL_DATA_LOSS unless the cluster has LAST. Two histories that have the same record also
+ * agree on all before it. It waits only on a guest.
+ */
+static int record_find(struct raft *raft, struct cell_call *call, const char *topic,
+		       const struct stream_record *last)
+{
+	const struct log_range range = range_of_one(topic, last->offset);
+	const bool is_guest = raft->is_guest;
+	struct log_bounds bounds;
+	struct log_batch batch;
+	int r = is_guest ? guest_bounds(raft, call, topic, &bounds)
+			 : store_bounds(&raft->copy.store, call, topic, &bounds);
+
 	/* Retention may have dropped it. */
-	if (ours.first == ours.end || theirs.first >= ours.end)
-		return false;
-	last = record_at(old, call, topic, ours.end - 1);
-	other = record_at(next, call, topic, ours.end - 1);
-	return !last || !other || other->time_ms != last->time_ms ||
-	       other->n_value != last->n_value ||
-	       (last->n_value && memcmp(other->value, last->value, last->n_value) != 0);
+	if (r < 0 || bounds.first > last->offset)
+		return r;
+	r = is_guest ? guest_read(raft, call, &range, &batch)
+		     : store_read(&raft->copy.store, call, &range, &batch);
+	if (r < 0 || (batch.n && record_is_same(batch.records, last)))
+		return r;
+	return cell_refuse(call, CELL_DATA_LOSS, "the cluster lacks messages of %s", topic);
 }
 
-/* CELL_DATA_LOSS: the present copy lacks messages of the one in FOLDER. */
-static int folder_compare(struct raft *raft, struct cell_call *call, const char *folder)
+/* CELL_DATA_LOSS: the cluster lacks messages of OLD, or OLD is damaged. */
+static int store_compare(struct raft *raft, struct cell_call *call, struct store *old)
 {
-	cell_cleanup(store_close) struct store old = { 0 };
 	struct store_topics topics = { 0 };
-	int r = store_open(&old, folder, raft->self->max_bytes, cell_error_slot(call));
+	int r = store_topics(old, call, &topics);
 
-	if (r == 0)
-		r = store_topics(&old, call, &topics);
-	for (size_t i = 0; r == 0 && i < topics.n; i++) {
+	/* A guest may become a member meanwhile, which closes its copy. */
+	for (size_t i = 0; r == 0 && i < topics.n && old->map; i++) {
 		const struct cell_arena_mark mark = cell_mark(call);
+		const struct stream_record *last;
 
-		if (topic_is_lost(&old, &raft->copy.store, call, topics.names[i]))
-			r = cell_refuse(call, CELL_DATA_LOSS,
-					"the cluster lacks messages of %s", topics.names[i]);
+		r = last_record_read(old, call, topics.names[i], &last);
+		if (r == 0 && last)
+			r = record_find(raft, call, topics.names[i], last);
 		cell_rewind(call, mark);
 	}
 	return r;
+}
+
+static int folder_compare(struct raft *raft, struct cell_call *call, const char *folder)
+{
+	cell_cleanup(store_close) struct store old = { 0 };
+
+	return store_open(&old, folder, raft->self->max_bytes, cell_error_slot(call))
+		       ?: store_compare(raft, call, &old);
 }
 
 static int folder_review(struct raft *raft, struct cell_call *call, const char *name)
@@ -147,7 +180,35 @@ static void review_task(struct cell_call *call, void *userdata)
 	raft->aside.is_comparing = false;
 }
 
+int aside_review_own(struct raft *raft, struct cell_call *call)
+{
+	int r;
+
+	if (!raft->is_guest || raft->aside.own != OWN_NOT_COMPARED)
+		return 0;
+	r = copy_peek(raft, call);
+	if (r == 0 && raft->copy.store.map)
+		r = store_compare(raft, call, &raft->copy.store);
+	if (r < 0 && r != CELL_DATA_LOSS)
+		return r;
+	if (!raft->is_guest)
+		return 0;
+	if (r < 0)
+		cell_log(CELL_LOG_ERR, "raft", "copy_kept", "folder=%s reason=\"%s\"",
+			 raft->folder, cell_error(call)->text);
+	raft->aside.own = r < 0 ? OWN_HAS_MORE : OWN_NOT_NEEDED;
+	return 0;
+}
+
 /* ---- the health ---- */
+
+static int loss_report(struct cell_error *out, const char *parent, const char *name)
+{
+	return cell_fail(out, CELL_DATA_LOSS,
+			 "the cluster lacks messages that are in %s/%s; see cell-stream(8), "
+			 "or remove that folder to lose them",
+			 parent, name);
+}
 
 static int folders_check(struct raft *raft, struct cell_error *out)
 {
@@ -162,14 +223,12 @@ static int folders_check(struct raft *raft, struct cell_error *out)
 	raft->aside.is_empty = !n;
 	if (!n)
 		return 0;
-	return cell_fail(out, CELL_DATA_LOSS,
-			 "the cluster lacks messages that are in %s/%s; see cell-stream(8), "
-			 "or remove that folder to lose them",
-			 raft->self->folder, names[0]);
+	return loss_report(out, raft->self->folder, names[0]);
 }
 
 void aside_review(struct raft *raft)
 {
+	raft->aside.own = OWN_NOT_COMPARED;
 	if (raft->aside.is_compared || raft->aside.is_comparing)
 		return;
 	if (folders_check(raft, &(struct cell_error){ 0 }) == 0)
@@ -179,6 +238,8 @@ void aside_review(struct raft *raft)
 
 int aside_trouble(struct raft *raft, struct cell_error *out)
 {
+	if (raft->is_guest && raft->aside.own == OWN_HAS_MORE && path_exists(raft->folder))
+		return loss_report(out, raft->self->folder, strrchr(raft->folder, '/') + 1);
 	if (!raft->aside.is_compared && !raft->is_guest)
 		return 0;
 	return folders_check(raft, out);

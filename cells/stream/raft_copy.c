@@ -78,6 +78,9 @@ static int copy_open(struct raft *raft, struct cell_call *call)
 	uint64_t incarnation, index, hash, hashed_index;
 	int r;
 
+	/* The owner may have removed a guest's copy, as the health advises. */
+	if (raft->aside.own == OWN_HAS_MORE && !path_exists(raft->folder))
+		store_close(store);
 	if (!store->map) {
 		r = store_open_logged(store, raft->folder, raft->self->max_bytes,
 				      cell_error_slot(call));
@@ -509,6 +512,8 @@ static bool on_failure(struct follower *follower, const struct cell_error *failu
 		return true;
 	/* This node is a guest. */
 	raft->full.code = 0;
+	if (!raft->is_guest && raft->copy.store.map)
+		raft_sync(raft); /* it was a member: that compares its copy */
 	return false;
 }
 

@@ -43,6 +43,18 @@ int guest_ask(struct raft *raft, struct cell_call *call,
 	return 0;
 }
 
+int guest_bounds(struct raft *raft, struct cell_call *call, const char *topic,
+		 struct log_bounds *ret_bounds)
+{
+	struct topics_answer answer;
+	int r = guest_ask(raft, call, &(struct topics_question){ .topic = topic }, &answer);
+
+	if (r == 0)
+		*ret_bounds =
+			(struct log_bounds){ .first = answer.first, .end = answer.next };
+	return r;
+}
+
 int guest_read(struct raft *raft, struct cell_call *call, const struct log_range *range,
 	       struct log_batch *ret_batch)
 {

@@ -222,6 +222,35 @@ sole_copy_lose() {
 	for n in 1 2 3; do until_so 30 mesh_on $n is_healthy; done
 }
 
+@test "a removed member reports a loss only if its copy has messages that the cluster lacks" {
+	topic_start
+	publish 1 2
+	all_have 2
+	until_so 30 consensus_on 1 -q remove "${name[3]}"
+	until_so 60 prints 2 end_on 3
+	stop stream 3
+	start stream 3
+	until_so 60 prints 2 end_on 3
+	until_so 30 mesh_on 3 is_healthy
+	run ! has_logged 3 copy_kept
+
+	stop stream 1 2 3
+	rm -r "${home[1]}/state/stream/raft" "${home[2]}/state/stream/raft"
+	mesh_on 1 log_drop
+	start stream 1 2
+	until_so 60 publish 1 1
+	publish 1 2
+	start stream 3
+	until_so 30 mesh_on 3 health_has "lacks messages that are in ${home[3]}/state/stream/raft;"
+	rm -r "${home[3]}/state/stream/raft"
+	until_so 30 mesh_on 3 is_healthy
+	until_so 30 consensus_on 1 -q add "${name[3]}"
+	consensus_wait 3
+	all_have "$(end_on 1)"
+	until_so 30 test -d "${home[3]}/state/stream/raft"
+	until_so 30 mesh_on 3 is_healthy
+}
+
 @test "a member that is reset reports no loss" {
 	topic_start
 	publish 1 2
