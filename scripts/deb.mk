@@ -7,7 +7,8 @@ deb: dist
 
 # DEBS=FOLDER takes packages that are built already.
 oci:
-	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@ \
+		$(if $(DEBS),,&& sh scripts/install-deps.sh deb))
 	@$(if $(DEBS),:,$(MAKE) --no-print-directory deb)
 	@sh scripts/oci/build.sh $(or $(DEBS),$(O)/deb) $(O)/oci
 
