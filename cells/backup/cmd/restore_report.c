@@ -131,10 +131,10 @@ int restore_report(struct restoring *restoring)
 	} else if (keys) {
 		command_note(
 			command,
-			"if its consensus cluster lives, run `cell consensus add` with this node's name on a member");
+			"if its consensus cluster lives, a server joins it by itself; for another node, run `cell consensus add` with its name on a member");
 		command_note(
 			command,
-			"if not, make a new one: cell run consensus && cell consensus restore --replace %s",
+			"if the cluster is lost, make a new one: cell run consensus && cell consensus restore --replace %s",
 			shell_word(arena, keys));
 	}
 	return r;
