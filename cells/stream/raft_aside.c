@@ -186,11 +186,13 @@ int aside_review_own(struct raft *raft, struct cell_call *call)
 
 	if (!raft->is_guest || raft->aside.own != OWN_NOT_COMPARED)
 		return 0;
+	/* A copy that cannot be opened may have anything. */
 	r = copy_peek(raft, call);
-	if (r == 0 && raft->copy.store.map)
+	if (r == 0 && raft->copy.store.map) {
 		r = store_compare(raft, call, &raft->copy.store);
-	if (r < 0 && r != CELL_DATA_LOSS)
-		return r;
+		if (r < 0 && r != CELL_DATA_LOSS)
+			return r;
+	}
 	if (!raft->is_guest)
 		return 0;
 	if (r < 0)
