@@ -1,4 +1,5 @@
-# A Debian with its own kernel and systemd, in qemu. It needs no KVM, and reaches no network.
+# A Debian with its own kernel and systemd, in qemu. It reaches no network.
+# qemu emulates the CPU, because some virtual machines offer a KVM that cannot boot this kernel.
 # It has Podman with the image of a node, and Cell's packages from $DEBS.
 # The user ada may use sudo.
 
@@ -63,7 +64,7 @@ guest_start() {
 	printf '%s\n' 'HostName 127.0.0.1' "Port $port" "IdentityFile $guest/key" 'IdentitiesOnly yes' \
 		'BatchMode yes' "UserKnownHostsFile $guest/known" 'HostKeyAlias guest' \
 		'KexAlgorithms curve25519-sha256' 'ConnectTimeout 60' >"$guest/ssh"
-	qemu-system-x86_64 -accel kvm -accel tcg -m 3G -nodefaults -display none -no-reboot \
+	qemu-system-x86_64 -accel tcg -m 3G -nodefaults -display none -no-reboot \
 		-daemonize -pidfile "$guest/pid" -serial "file:$guest/console" \
 		-kernel "$guest/vmlinuz" -initrd "$guest/virtio.img" -device virtio-rng \
 		-append "root=/dev/vda rw console=ttyS0 quiet panic=-1 net.ifnames=0 mitigations=off $*" \
