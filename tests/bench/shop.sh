@@ -6,7 +6,7 @@ set -e -o pipefail
 usage() {
 	cat <<'TXT'
 usage: O=BUILD tests/bench/shop.sh [-h] [-b BUILD] [-i SECONDS] [-p SECONDS] [-f SECONDS]
-                                   [-d FOLDER] [-v] [-x COMMAND] [SIDE...]
+                                   [-c SECONDS] [-d FOLDER] [-v] [-x COMMAND] [SIDE...]
 
 Measures a checkout up to its receipt. One side runs at a time. A SIDE is one of:
   cell   this build
@@ -17,6 +17,7 @@ Measures a checkout up to its receipt. One side runs at a time. A SIDE is one of
   -i SECONDS  idle (20); 0 leaves a load out
   -p SECONDS  at 20 checkouts a second (30)
   -f SECONDS  at full load (10)
+  -c SECONDS  of lone commits, which are the floor of a checkout (10); not for "other"
   -d FOLDER   for the data (the build folder). Bytes and flushes are those of its whole disk.
   -v          also print the cost of each program
   -x COMMAND  run it in this shell after each side's loads, such as
@@ -29,14 +30,14 @@ die() {
 	exit 1
 }
 
-declare -A seconds=([i]=20 [p]=30 [f]=10)
+declare -A seconds=([i]=20 [p]=30 [f]=10 [c]=10)
 other='' folder='' by_name=false command=''
-while getopts hb:d:i:p:f:vx: option; do
+while getopts hb:c:d:i:p:f:vx: option; do
 	case $option in
 	h) usage; exit 0 ;;
 	b) other=$(realpath -e "$OPTARG") ;;
 	d) folder=$(realpath -e "$OPTARG") ;;
-	[ipf]) [[ $OPTARG =~ ^(0|[1-9][0-9]*)$ ]] || die "-$option takes seconds"; seconds[$option]=$OPTARG ;;
+	[cipf]) [[ $OPTARG =~ ^(0|[1-9][0-9]*)$ ]] || die "-$option takes seconds"; seconds[$option]=$OPTARG ;;
 	v) by_name=true ;;
 	x) command=$OPTARG ;;
 	*) usage >&2; exit 2 ;;
@@ -53,7 +54,7 @@ CELL_TOP=$(cd "$(dirname "$0")/../.." && pwd)
 O=$(cd "$CELL_TOP" && realpath "${O:-build}")
 CELL_BUILD=$O PATH=$O/tests/bench:$PATH
 here=$CELL_TOP/tests/bench/shop
-hash shop-load shop-peer || die "run make bench-shop"
+hash shop-load shop-peer kv_load || die "run make bench-shop"
 # The shop has its own make.
 unset MAKEFLAGS MFLAGS MAKEOVERRIDES MAKELEVEL
 # shellcheck disable=SC1090 # what bats has
@@ -105,6 +106,14 @@ measure() {
 	sed "s/^/$side $1 /" figures >>"$work/results"
 }
 
+# measure_commits SECONDS: one client writes a row about as often as 20 checkouts a second must
+measure_commits() {
+	local target
+	"${kind}_target"
+	kv_load "${target[@]}" --count 1 --time 60s >/dev/null # makes the table
+	measure commits -for "$1s" -- kv_load "${target[@]}" --pause 3ms --time "$1s"
+}
+
 # side_end STATUS COMMAND
 # shellcheck disable=SC2317 # a trap calls it
 side_end() {
@@ -128,6 +137,7 @@ side_run() {
 	buy -rate 64 -for 3s >/dev/null
 	((seconds[p] == 0)) || measure paced -rate 20 -for "${seconds[p]}s"
 	((seconds[i] == 0)) || { buy -for 5s >/dev/null; measure idle -for "${seconds[i]}s"; }
+	[[ ${seconds[c]} == 0 || $side == other ]] || measure_commits "${seconds[c]}"
 	((seconds[f] == 0)) || measure full -full -for "${seconds[f]}s"
 	eval "$command"
 	n=$(awk '$1 == "checkouts" { n += $2 } END { print n }' bought)

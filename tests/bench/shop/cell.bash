@@ -4,6 +4,7 @@
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/servers"
+load "$CELL_TOP/tests/lib/replicas"
 
 # cell_build: the example of that build's tree, without its page, which needs npm
 cell_build() (
@@ -43,6 +44,9 @@ cell_start() {
 }
 
 cell_stop() { mesh_stop; }
+
+# cell_target: the options of kv_load, as $target. A commit costs least at the leader.
+cell_target() { target=(--rundir "${home[$(replicas_leader)]}/run" --table raft); }
 
 # cell_counters: the entries of each log of Raft, and of all
 cell_counters() {

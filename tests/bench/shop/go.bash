@@ -64,6 +64,8 @@ go_stop() {
 	done
 }
 
+go_target() { target=(--postgres "host=$host"); }
+
 # go_counters: a transaction that writes is to PostgreSQL what an entry is to Raft
 go_counters() { sql "SELECT 'entries', pg_snapshot_xmax(pg_current_snapshot())"; }
 

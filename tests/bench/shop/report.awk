@@ -52,6 +52,8 @@ function table(title, load, per,    i) {
 		row("receipt, p99 ms", load, "receipt_p99_ms")
 		row("receipts that came twice, in all", load, "repeats")
 	}
+	if (per == "entries")
+		row("commits a second", load, "entries", "seconds")
 	cost("CPU time, ms", load, "cpu_ms", per)
 	cost("context switches", load, "switches", per)
 	cost("Raft entries, or transactions", load, "entries", per)
@@ -72,6 +74,7 @@ END {
 	n_sides = split(sides, side)
 	table("a checkout, at 20 a second", "paced", "checkouts")
 	table("a checkout, at full load", "full", "checkouts")
+	table("a lone commit", "commits", "entries")
 	table("an idle second", "idle", "seconds")
 	print ""
 	ratio("CPU time at 20 a second", "paced", "cpu_ms", "checkouts", "go", "at most 0.5")

@@ -6,5 +6,5 @@ $(BENCH_OUT)/shop-%: $(wildcard tests/bench/shop/go/go.* tests/bench/shop/go/*/*
 
 # OTHER names a build to compare with. SHOP has options that shop.sh -h lists.
 .PHONY: bench-shop
-bench-shop: all $(BENCH_OUT)/shop-peer $(BENCH_OUT)/shop-load
+bench-shop: all $(BENCH_OUT)/shop-peer $(BENCH_OUT)/shop-load $(BENCH_OUT)/kv_load
 	O=$(O) tests/bench/shop.sh $(if $(OTHER),-b '$(OTHER)') $(SHOP)

@@ -1,4 +1,5 @@
 // Buys from a shop, takes its receipts by SMTP, and prints what that has cost its processes.
+// With a command after its flags, it runs that and buys nothing.
 // Each line of the output is a name and a number. See ../../../shop.sh.
 package main
 
@@ -14,6 +15,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -156,6 +158,10 @@ func main() {
 
 	before, start := usageRead(strings.Fields(*pids)), time.Now()
 	switch {
+	case flag.NArg() > 0:
+		command := exec.Command(flag.Arg(0), flag.Args()[1:]...)
+		command.Stderr = os.Stderr
+		check(command.Run())
 	case *isFull:
 		l.buyFull(start)
 	case *rate > 0:
