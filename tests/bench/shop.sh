@@ -106,7 +106,7 @@ measure() {
 	sed "s/^/$side $1 /" figures >>"$work/results"
 }
 
-# measure_commits SECONDS: one client writes a row about as often as 20 checkouts a second must
+# measure_commits SECONDS: one client writes a row at a time, so no two commits share an entry
 measure_commits() {
 	local target
 	"${kind}_target"
