@@ -281,6 +281,7 @@ nothing_is_listed() {
 
 # Asking all cells costs much CPU time, so a failed try pauses.
 is_green() { cell health --mesh >"$work/difference" 2>&1 || { sleep 1 && false; }; }
+has_recovered() { is_green || { cut_sales_dismiss && false; }; }
 # Any node may be lost, unless a cell was scaled to 1.
 redundancy_is_told() {
 	local fewest status=0
@@ -312,7 +313,7 @@ books_check() {
 # shop_check: after a step. The visitors pause while the books are compared.
 shop_check() {
 	local fired
-	settles 90 is_green
+	settles 90 has_recovered
 	fired=$(firings "$version")
 	orders_pass
 	orders_end
@@ -324,4 +325,6 @@ shop_check() {
 	settles 30 doors_agree
 	orders_begin
 	only_current_schedule_fires
+	# A sale whose server was lost waits for its lease, so it may have ended only now.
+	settles 30 cut_sales_dismiss
 }

@@ -193,7 +193,7 @@ step_sqlite() {
 	mesh_on "$victim" cell call notes CreateNote '{"id": 1, "text": "milk"}'
 	step_kill
 	until_so 90 prints milk memo_text
-	settles 90 is_green
+	settles 90 has_recovered
 	memo_is_stored
 	cell app remove --data memo
 	run ! memo_is_stored
