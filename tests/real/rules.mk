@@ -6,16 +6,19 @@ LIGHT_CHECKS += check-payment-short check-chain-short
 HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc check-mongo \
 	check-oidc check-otlp \
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
-	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
+	check-stream-backlog check-vault check-web check-workflows check-serializable \
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 HEAVY_CHECKS += check-year check-containers check-distros check-oci check-backup-load
 HEAVY_CHECKS += check-commits check-django check-services check-varnish check-carts check-growth
+# Each seed of the long story has its own result, so that a run can go on after it.
+SITE_CHECKS := check-site-1 check-site-2 check-site-3
+HEAVY_CHECKS += $(SITE_CHECKS)
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
-.PHONY: check-real $(LIGHT_CHECKS) $(HEAVY_CHECKS)
+.PHONY: check-real check-site $(LIGHT_CHECKS) $(HEAVY_CHECKS)
 # REAL_CHECKS='check-a check-b' runs only those. `make -n` must not run the script.
 check-real:
 	@MAKEFLAGS=$$(echo "$$MAKEFLAGS" | sed 's/ --jobserver-[^ ]*//') \
@@ -127,6 +130,9 @@ check-site: everything $(TEST_TOOLS)
 	@printf '%s\n' $(or $(SEEDS),1 2 3) | \
 		O=$(O) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
 		xargs -I % env SEED=% sh tests/run.sh -m 'That was seed %.' tests/real/site.bats
+
+$(SITE_CHECKS): check-site-%:
+	@$(MAKE) --no-print-directory check-site SEEDS=$*
 
 # CONTAINER_ROOT names an unpacked image. Without it, the containers get an installed tree.
 check-containers: everything $(TEST_TOOLS)
