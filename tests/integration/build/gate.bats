@@ -53,7 +53,7 @@ ran() { xargs <../ran; }
 @test "each story and each target check-NAME is listed" {
 	for name in $(find tests/integration tests/clients -name '*.bats' ! -name package.bats) \
 		$(git grep -hoE '^check-[a-z0-9-]+:' Makefile '*.mk' | tr -d : |
-			grep -vxE 'check-(real|layers|docs)'); do
+			grep -vxE 'check-(real|layers|docs|site)') check-site-{1,2,3}; do
 		echo "$name"
 		grep -qE " $name( |$)" "$BATS_FILE_TMPDIR/checks"
 	done
