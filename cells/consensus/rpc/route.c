@@ -264,9 +264,11 @@ int route_call(struct consensus *consensus, struct cell_call *call, const struct
 	struct attempt attempt = { consensus, call, route, in, out, "", false };
 	int err = try_all(&attempt);
 
-	if (err && cell_call_is_cancelled(call))
+	if (err && cell_call_left_ns(call) == 0)
 		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the consensus cluster did not answer in time");
+	if (err && cell_call_is_cancelled(call))
+		return cell_refuse(call, CELL_CANCELLED, "the caller has given up");
 	if (!attempt.may_be_done)
 		return err == CELL_UNAVAILABLE ? restate(call, CELL_ABORTED) : err;
 	if (!err || err == route->done_status)

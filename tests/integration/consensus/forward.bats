@@ -74,6 +74,33 @@ watch_begin() {
 	grep -q 'is not of this cluster' seen
 }
 
+# reads_ended STATUS: node 2 has counted a command's read with that status, a pattern
+reads_ended() {
+	local metrics
+	metrics=$(mesh_on 2 cell telemetry metrics)
+	grep -qE "KeyValue/Range\",caller=\"outside\",status=\"($1)\"" <<<"$metrics"
+}
+
+# read_abandon: a command on node 2 ends while its read waits for the leader
+read_abandon() {
+	local voter status=0
+	kv 2 get a
+	voter=$(mesh_on 1 node_pids consensus)
+	kill -STOP "$voter"
+	mesh_on 2 timeout 0.5 cell consensus get a || true
+	until_so 5 reads_ended 'CANCELLED|DEADLINE_EXCEEDED' || status=1
+	kill -CONT "$voter"
+	return $status
+}
+
+@test "a call that its caller gives up counts as cancelled, and as no fault" {
+	mesh_start 2
+	consensus_start 1
+	kv 2 put a 1
+	until_so 60 read_abandon
+	run ! reads_ended DEADLINE_EXCEEDED
+}
+
 # watches_fill I: programs of node I open 3,300 watches; $opened says how many have begun
 watches_fill() {
 	local i
