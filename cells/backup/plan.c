@@ -91,15 +91,27 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 				json_object_get(part, "programs"));
 }
 
-const char *plan_gap(const json_t *contents)
+static const json_t *gap_find(const json_t *contents)
 {
 	const json_t *row;
 	size_t i;
 
 	json_array_foreach(json_object_get(contents, "left_out"), i, row)
 		if (json_flag(row, "is_gap"))
-			return show_text(row, "what");
+			return row;
 	return NULL;
+}
+
+const char *plan_gap(const json_t *contents)
+{
+	const json_t *row = gap_find(contents);
+
+	return row ? show_text(row, "what") : NULL;
+}
+
+const char *plan_gap_advice(const json_t *contents)
+{
+	return json_string_value(json_object_get(gap_find(contents), "advice"));
 }
 
 bool plan_is_of_one_region(const json_t *contents)

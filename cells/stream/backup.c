@@ -19,8 +19,6 @@
 /* A handler that takes longer gets its message again after a restore. */
 #define SETTLE_MS 3000
 #define LOOK_MS   5
-/* The backup of one node waits so long for its copy of the replicated topics. */
-#define CATCH_UP_MS 3000
 /* Of one entry of the log, unless a single record is larger. */
 #define ENTRY_BYTES ((size_t)512 << 10)
 
@@ -109,26 +107,22 @@ int backup_await_release(struct stream *self, struct cell_call *call)
 
 enum { NO_LOG = 1 };
 
-/* Returns 0, NO_LOG or an error. */
-static int copy_catch_up(struct raft *raft, struct cell_call *call)
+/* Bring the copy up to date. After 0, it stays open until sending_end(). */
+static int sending_begin(struct raft *raft, struct cell_call *call)
 {
 	struct logs_location where;
-	/* A mesh without replicated topics must not get their log. etcd has no logs. */
-	const int r = logs_find(call, &raft->follower.name, &where);
+	int r = owner_check(call);
 
+	if (r < 0)
+		return r;
+	/* A mesh without replicated topics must not get their log. etcd has no logs. */
+	r = logs_find(call, &raft->follower.name, &where);
 	if (r == CELL_NOT_FOUND || r == CELL_UNIMPLEMENTED)
 		return NO_LOG;
 	if (r < 0)
 		return r;
-	return raft->copy.catch_up(&raft->copy, call);
-}
-
-/* Bring the copy up to date. After 0, it stays open until sending_end(). */
-static int sending_begin(struct raft *raft, struct cell_call *call)
-{
-	const int r = owner_check(call) ?: copy_catch_up(raft, call);
-
-	if (r)
+	r = raft->copy.catch_up(&raft->copy, call);
+	if (r < 0)
 		return r;
 	raft->n_senders++;
 	return 0;
@@ -181,12 +175,6 @@ static int on_save_store(struct cell_call *call, void *userdata,
 		return r;
 	if (strcmp(in->name, "local") == 0)
 		return backup_store_send(self->local.store.map, call, out);
-	/*
-	 * The copy may lack messages that the leader has acknowledged, and that an outbox has
-	 * deleted since. A node without a majority can only save what it has.
-	 */
-	if (raft->copy.store.map)
-		(void)copy_catch_up(raft, cell_within_ms(call, CATCH_UP_MS));
 	if (strcmp(in->name, "raft") != 0 || !raft->copy.store.map)
 		return cell_refuse(call, CELL_NOT_FOUND, "no such store is open");
 	raft->n_senders++;

@@ -177,6 +177,7 @@ struct snapshot {
 	struct cell_stream *hold;   /* NULL unless the cell is held */
 	struct store_copy *stores;  /* NULL: the cell is drained, if it has files */
 	size_t n_stores;
+	const char *copy; /* the member of the store that must catch up, or NULL */
 };
 
 struct saving {
@@ -216,6 +217,9 @@ int save_node(struct saving *saving, int fd);
 int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes);
 /* Whether the written backup counts for the health of each node that it has. */
 bool save_counts(const struct saving *saving);
+/* The backup is incomplete: NAME lacks WHAT. ADVICE may be NULL. */
+void save_gap_note(struct saving *saving, const char *name, const char *what,
+		   const char *advice);
 /* Tell the nucleus that the backup is whole. */
 void save_record(struct command *command);
 
@@ -260,6 +264,8 @@ int snapshot_save(struct saving *saving, struct snapshot *snapshot, uint64_t *by
 
 /* The snapshot of FOLDER's cell, if that runs and sends its stores; else NULL. */
 struct snapshot *stores_offer(struct saving *saving, const struct state_folder *folder);
+/* Bring the replicated copies of the other cells up to date, or note the gap. */
+void stores_catch_up_drained(struct saving *saving);
 /* Make the cell copy them now, if it has offered them. */
 int stores_begin(struct saving *saving, struct snapshot *snapshot);
 /* Whether MEMBER is the folder of one. SNAPSHOT may be NULL. */
@@ -315,8 +321,6 @@ int region_restore(struct command *command, const struct backup_options *options
 int key_file_save(struct saving *saving);
 /* For a part that saves no folders: note in its list that the node has such keys. */
 void key_file_note(struct saving *saving);
-/* How to mend the first gap of CONTENTS, if that is the key file; else NULL. */
-const char *key_file_advice(const json_t *contents);
 
 struct key_file {
 	const char *unused; /* advice, if keys lie beside a backup that knows of none */

@@ -155,7 +155,7 @@ static int round_write(struct round *it, struct target *file, json_int_t number)
 	if (r < 0)
 		return r;
 	r = contents_check(it->command, saving->contents,
-			   key_file_advice(saving->contents) ?: "see `cell logs backup`");
+			   plan_gap_advice(saving->contents) ?: "see `cell logs backup`");
 	if (r < 0)
 		return r;
 	return target_finish(file, NULL);

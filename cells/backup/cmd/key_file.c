@@ -330,17 +330,6 @@ void key_file_note(struct saving *saving)
 		save_leave_out(saving, folder_of(command, "state", facts), WHAT);
 }
 
-const char *key_file_advice(const json_t *contents)
-{
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(contents, "left_out"), i, row)
-		if (json_flag(row, "is_gap"))
-			return json_string_value(json_object_get(row, "advice"));
-	return NULL;
-}
-
 /* ---- restoring ---- */
 
 static int list_extract(struct key_file *file, struct command *command, int fd,

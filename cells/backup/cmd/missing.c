@@ -21,14 +21,10 @@ static struct cell_call *call_to(struct command *command, const struct facts *fa
 
 static void gap_note(struct saving *saving, const struct facts *facts, const char *what)
 {
-	json_t *rows = saving->left_out;
+	const char *member =
+		command_text(saving->command, "state/%s", immutable_folder(saving, facts));
 
-	save_leave_out(saving,
-		       command_text(saving->command, "state/%s",
-				    immutable_folder(saving, facts)),
-		       what);
-	(void)json_object_set_new(json_array_get(rows, json_array_size(rows) - 1), "is_gap",
-				  json_true());
+	save_gap_note(saving, member, what, NULL);
 }
 
 /* The rest of the backup is still of use. */

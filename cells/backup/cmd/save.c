@@ -28,6 +28,20 @@ void save_leave_out(struct saving *saving, const char *what, const char *why)
 					      out_plain(text, sizeof text, why)));
 }
 
+void save_gap_note(struct saving *saving, const char *name, const char *what,
+		   const char *advice)
+{
+	char text[PATH_MAX];
+	json_t *row;
+
+	save_leave_out(saving, name, what);
+	row = json_array_get(saving->left_out, json_array_size(saving->left_out) - 1);
+	(void)json_object_set_new(row, "is_gap", json_true());
+	if (advice)
+		(void)json_object_set_new(row, "advice",
+					  json_string(out_plain(text, sizeof text, advice)));
+}
+
 int save_blame(struct saving *saving, int code, const char *cell)
 {
 	const struct cell_error why = *backup_error(saving->command);
@@ -429,8 +443,12 @@ static int without_check(struct saving *saving, const char *const *folders, size
 
 static int paused_save(struct saving *saving, const struct state_folder *folders, size_t n)
 {
-	int r = outboxes_pause(saving) ?: turn_take(saving, folders, n, TURN_FIRST);
+	int r = outboxes_pause(saving);
 
+	if (r == 0) {
+		stores_catch_up_drained(saving);
+		r = turn_take(saving, folders, n, TURN_FIRST);
+	}
 	if (r == 0)
 		r = part_snapshots_take(saving) ?: turn_take(saving, folders, n, TURN_PAUSED);
 	outboxes_resume(saving);
@@ -667,6 +685,6 @@ int backup_save(struct command *command, const struct backup_options *options,
 			    "backup of its own; see db-home(7)",
 			    plan_other_region(saving.contents));
 	return contents_check(command, saving.contents,
-			      key_file_advice(saving.contents)
+			      plan_gap_advice(saving.contents)
 				      ?: gap_advice(command, options));
 }

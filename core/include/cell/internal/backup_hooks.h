@@ -89,6 +89,7 @@ struct backup_hooks {
 	 * Optional, all three. STORES names folders in FOLDER, and ends with NULL. The
 	 * running cell sends the file data.mdb of each, so it is not drained. The name ""
 	 * only asks whether it can. CELL_NOT_FOUND: it does not use that folder now.
+	 * A replicated one must be up to date once `snapshot_open` has given an item.
 	 */
 	const char *const *stores;
 	struct cell_stream *(*store_open)(struct cell_call *call, const char *name);
