@@ -95,6 +95,30 @@ static uint32_t our_tasks(const struct cell_manifest *manifest)
 	       (cell_manifest_is_hosted(manifest) ? HOST_TASKS : 0);
 }
 
+/* Killed is not gone: the kernel takes a moment, and tells nobody on version 1. */
+static bool wait_a_little(unsigned *tries)
+{
+	const struct timespec pause = { .tv_nsec = 10 * 1000 * 1000 };
+
+	if (++*tries > 200)
+		return false;
+	(void)nanosleep(&pause, NULL);
+	return true;
+}
+
+/* bwrap may exit before its init has, so the last instance can still be there. */
+static int create(struct cell_cgroup *cgroup, const struct cell_cgroup_limits *limits,
+		  struct cell_error *err)
+{
+	unsigned tries = 0;
+	int r;
+
+	do
+		r = cell_cgroup_create(cgroup, limits, err);
+	while (r == -EBUSY && wait_a_little(&tries));
+	return r;
+}
+
 int limits_join(unsigned *ret_controllers, const struct cell_manifest *manifest,
 		const char *root, const char *node, uint32_t instance, struct cell_error *err)
 {
@@ -118,7 +142,7 @@ int limits_join(unsigned *ret_controllers, const struct cell_manifest *manifest,
 	}
 	r = missing;
 	if (r == 0)
-		r = cell_cgroup_create(&cgroup, &limits, &why);
+		r = create(&cgroup, &limits, &why);
 	if (r == 0)
 		r = cell_cgroup_join(&cgroup, 0, &why);
 	if (r == -EBUSY && missing == 0)
@@ -133,17 +157,6 @@ int limits_join(unsigned *ret_controllers, const struct cell_manifest *manifest,
 	}
 	*ret_controllers = cgroup.root.controllers;
 	return 0;
-}
-
-/* Killed is not gone: the kernel takes a moment, and tells nobody on version 1. */
-static bool wait_a_little(unsigned *tries)
-{
-	const struct timespec pause = { .tv_nsec = 10 * 1000 * 1000 };
-
-	if (++*tries > 100)
-		return false;
-	(void)nanosleep(&pause, NULL);
-	return true;
 }
 
 int limits_remove(const struct cell_manifest *manifest, const char *root, const char *node,

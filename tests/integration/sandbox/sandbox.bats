@@ -310,6 +310,17 @@ cpu = 20'
 	[ "$status" -eq 0 ]
 }
 
+@test "a start waits for the processes of an instance that is ending" {
+	run "$dir/cell-sandbox" --node "$node" "$dir/probe.cell" -- id
+	[[ "$output" != *no_cgroup* ]] || skip "no cgroups here"
+	mkfifo "$dir/fifo"
+	"$dir/cell-sandbox" --node "$node" --keep-fd 1 --program /bin/sh "$dir/probe.cell" \
+		-- -c 'echo runs; exec sleep 0.2' >"$dir/fifo" 3>&- &
+	read -r <"$dir/fifo"
+	run -0 "$dir/cell-sandbox" --node "$node" "$dir/probe.cell" -- id
+	wait $!
+}
+
 @test "all instances of a node can be ended at once" {
 	run "$dir/cell-sandbox" --node "$node" "$dir/probe.cell" -- id
 	[[ "$output" != *no_cgroup* ]] || skip "no cgroups here"
