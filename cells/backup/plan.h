@@ -43,7 +43,7 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 
 /* The first thing that the backup with these CONTENTS should have, and lacks; or NULL. */
 const char *plan_gap(const json_t *contents);
-/* What to do about that, if its row says so; or NULL. */
+/* The advice that the backup has stored for that gap, or NULL. */
 const char *plan_gap_advice(const json_t *contents);
 
 /* The name of a row of "left_out" for a region's rows begins so. */
