@@ -36,6 +36,13 @@ static bool has_waited(const struct round *round, cell_time since, unsigned peri
 	return !due_is_pending(since + span_us, due_clock_now(), span_us);
 }
 
+/* A round may last for minutes, so each transaction looks at the hold again. */
+static int hold_read(struct round *round)
+{
+	return due_queue_is_held(&round->worker->all->queue, round->call, "",
+				 &round->is_held);
+}
+
 static int prices_read(struct sender *sender)
 {
 	struct round *round = sender->round;
@@ -267,7 +274,7 @@ static int queued_sign(struct sender *sender, struct chain_record record)
  */
 static int listing_sign(struct sender *sender, const struct chain_listing *queued)
 {
-	const struct round *round = sender->round;
+	struct round *round = sender->round;
 
 	for (size_t i = 0; i < queued->n_transactions; i++) {
 		const struct chain_record *record = &queued->transactions[i];
@@ -277,6 +284,9 @@ static int listing_sign(struct sender *sender, const struct chain_listing *queue
 			break;
 		if (strings_have(sender->stuck, sender->n_stuck, record->to))
 			continue;
+		r = hold_read(round);
+		if (r < 0 || round->is_held)
+			return r;
 		r = queued_sign(sender, *record);
 		if (r < 0)
 			return r;
@@ -334,8 +344,13 @@ int send_all(struct round *round)
 		return err;
 	err = store_get_stage(round->store, round->call, round->account.name, STAGE_PENDING,
 			      0, &pending);
-	for (size_t i = 0; !err && i < pending.n_transactions; i++)
-		if (pending.transactions[i].nonce >= round->n_mined)
-			err = pending_push(&sender, pending.transactions[i]);
+	for (size_t i = 0; !err && i < pending.n_transactions; i++) {
+		if (pending.transactions[i].nonce < round->n_mined)
+			continue;
+		err = hold_read(round);
+		if (err || round->is_held)
+			return err;
+		err = pending_push(&sender, pending.transactions[i]);
+	}
 	return err ?: queue_sign(&sender);
 }

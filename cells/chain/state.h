@@ -16,7 +16,7 @@
 struct chains {
 	struct cell_call *root;
 	struct store store;
-	struct due_queue queue;    /* an account with work reads its hold in each round */
+	struct due_queue queue;    /* its hold is read in each round, and before each send */
 	bool is_started;           /* the tasks of watch.c run */
 	struct cell_error trouble; /* of those */
 	/* The last call of a cell that found no account. */

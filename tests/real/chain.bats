@@ -36,7 +36,6 @@ purse() { cell call --timeout 2m purse "$1" "{\"reference\": \"$2\", \"amount\":
 # queue FIRST [LAST]: a transfer of each amount, which is also its reference
 queue() { cell call purse pay_all "{\"amount\": $1, \"last\": ${2:-$1}}"; }
 heard() { cell db scan heard --json | jq -r .amount | sort -n | xargs; }
-next_block() { cell chain contracts --json | jq -r '.. | .next_block? // empty'; }
 n_asked() { grep -c "$1" "$faults/requests" || true; }
 has_asked() { [ "$(n_asked "$1")" -ge "$2" ]; }
 n_sent() { n_asked eth_sendRawTransaction; }
@@ -236,18 +235,52 @@ tables_restore() {
 	mining prints 1 heard
 }
 
+held_rounds_await() {
+	until_so 60 health_says 'cell chain release'
+	mining has_passed $(($(next_block) + 2))
+}
+
 @test "a held queue signs nothing until it is released" {
 	cell chain hold
 	cell health chain
 	queue 1
-	until_so 60 health_says 'cell chain release'
-	before=$(next_block)
-	has_followed() { (($(next_block) > before + 2)); }
-	mining has_followed
+	held_rounds_await
 	[ "$(record_of 1) $(n_sent)" = 'queued 0' ]
 	cell chain release
 	mining prints 1 heard
 	until_so 60 cell health chain
+}
+
+# Release a held queue, and hold it while the server stalls the first send.
+hold_stops_round() {
+	local before
+	before=$(n_sent)
+	echo stalls >"$faults/mode"
+	cell chain release
+	until_so 60 has_asked eth_sendRawTransaction $((before + 1))
+	cell chain hold
+	before=$(n_sent)
+	rm "$faults/mode"
+	held_rounds_await
+	[ "$(n_sent)" -le $((before + 1)) ]
+}
+
+@test "a hold stops a round that has begun, with queued and with pending transactions" {
+	touch "$faults/deaf"
+	cell chain hold
+	queue 1 5
+	hold_stops_round
+	[ "$(record_of 5)" = queued ]
+
+	cell chain release
+	until_so 60 prints pending record_of 5
+	cell chain hold
+	held_rounds_await
+	hold_stops_round
+
+	rm "$faults/deaf"
+	cell chain release
+	mining prints '1 2 3 4 5' heard
 }
 
 @test "a transaction that is stuck holds only those to its own address" {

@@ -20,9 +20,6 @@ teardown() {
 	node_stop && clock_stop
 }
 
-next_block() { cell chain contracts --json | jq -r '.. | .next_block? // empty'; }
-has_passed() { [ "$(next_block)" -gt "$1" ]; }
-
 # follows: the account reads the events of new blocks
 follows() {
 	local before

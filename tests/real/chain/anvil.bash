@@ -82,6 +82,8 @@ sends() {
 
 # record_of REFERENCE [FILTER]: by default, its state
 record_of() { cell chain list --json --reference "$1" | jq -r ".transactions[0] | ${2:-.state}"; }
+next_block() { cell chain contracts --json | jq -r '.. | .next_block? // empty'; }
+has_passed() { [ "$(next_block)" -gt "$1" ]; }
 n_confirmed() { cell chain list --json -s confirmed -n 10000 | jq '.transactions | map(select(.is_foreign | not)) | length'; }
 n_events() { cell stream topics --json | jq --arg topic "${1:-token-events}" '.. | select(.name? == $topic).messages'; }
 health_says() { [[ $(cell health chain --json | jq -r '.instances[].reason') == *"$1"* ]]; }
